@@ -18,6 +18,7 @@ var steps = []*conform.Check{
 		TestServer: func(t *conform.ServerT) {
 			t.Note("At this step, the server may serve the second client after the first. It only must not reject it.")
 			t.Dial("alice")
+			t.Pause(conform.Silence) // until a server without a loop has ended, the system accepts for it
 			t.Dial("bob")
 		},
 	},
