@@ -5,7 +5,7 @@ FUZZTIME ?= 30s
 SIMTIME ?= 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help run build check test lint words grade-class fuzz sim sim-mutants bench growth scaling docs soak faults peers mutants vuln
+.PHONY: help run build check test lint words grade-class course-steps fuzz sim sim-mutants bench growth scaling docs soak faults peers mutants vuln
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-11s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -32,6 +32,9 @@ words: ## plain English in pages, comments and messages; ARGS="docs cmd" reads o
 
 grade-class: ## grade 60 programs of the zoo three times; the points must be the same; 10 minutes
 	go test -count=1 -timeout 30m -v -run '^TestGradeClass$$' ./cmd/parley -args -submissions 60 -gradings 3
+
+course-steps: ## check the course's solutions at every step, in all languages; 15 minutes
+	go test -count=1 -timeout 40m -parallel 4 -run '^TestSolutions$$' ./internal/progress -args -every-step
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	@ci/fuzz.sh $(FUZZTIME)

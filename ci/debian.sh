@@ -32,5 +32,6 @@ need chromium chromium      # shows the page
 need ip iproute2            # partitions clusters
 need bwrap bubblewrap       # protects the machine from submissions
 need python3 python3        # runs the submissions of a page
+need javac default-jdk-headless # builds the course's programs in Java
 
 exit $status

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -170,24 +169,17 @@ func (l *linter) failure(ctx context.Context, folder string, part conform.Target
 	if err != nil {
 		return "", err
 	}
-	err = program.Build(ctx)
-	if wrong, ok := errors.AsType[*progress.BuildError](err); ok {
-		return "", fmt.Errorf("%w: %s", wrong, wrong.First())
-	}
-	if err != nil {
+	s, err := program.Assess(ctx, step)
+	switch {
+	case err != nil || s.Passes():
 		return "", err
+	case s.Build != nil:
+		return "", fmt.Errorf("%w: %s", s.Build, s.Build.First())
+	case s.Absent != nil:
+		return s.Absent.Why, nil //nolint:nilerr // a server that does not listen has failed
+	case len(s.Failure.Results) == 0:
+		return s.Failure.Died, nil
 	}
-	report, err := program.Check(ctx, conform.Options{Step: step})
-	if absent, ok := errors.AsType[*conform.AbsentError](err); ok {
-		return absent.Why, nil
-	}
-	if err != nil {
-		return "", err
-	}
-	for _, result := range report.Results {
-		if result.Status == conform.Failed && l.course.Of(part).Has(result.Check.Step) {
-			return fmt.Sprintf("%s: %s", result.Check.ID, result.Check.Title), nil
-		}
-	}
-	return report.Broken, nil
+	check := s.Failure.Results[0].Check
+	return check.ID + ": " + check.Title, nil
 }

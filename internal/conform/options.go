@@ -35,6 +35,7 @@ type Options struct {
 	SpamBlock time.Duration             // how long the server blocks for spam (P-60); default [DefaultSpamBlock]
 	Workers   int                       // number of checks in parallel; default [DefaultWorkers]
 	Limit     time.Duration             // how long the whole run may take; 0 is no limit
+	Once      bool                      // does not repeat failed checks, so chance may decide
 	Again     func(flags string) string // returns the command that repeats this run with more flags, for reports
 
 	// Programs starts the client program under test. It is nil if a server is checked.

@@ -137,7 +137,7 @@ func (h *host) missing(address string) *AbsentError {
 	why := ""
 	switch {
 	case strings.HasPrefix(ending, "exit status 0"):
-		why = fmt.Sprintf("the program ended without an error before it listened on %s: it must not start the server in the background", address)
+		why = fmt.Sprintf("the program ended without an error before it listened on %s: it must listen there itself, and not in the background", address)
 	case ending != "":
 		why = fmt.Sprintf("the program ended before it listened on %s: %s; its last lines say why, or start it by hand", address, ending)
 	case took < elsewhereTime:

@@ -62,7 +62,7 @@ func (r *retry) settle(c *Check) {
 // busy machine have caused the failure. Chance must not decide about points, so that is only
 // a remark: the checks of crowds judge how the server handles many connections.
 func (r *run) repeat(first *Result) Result {
-	if r.repeats <= 0 || r.isOver() {
+	if r.opts.Once || r.repeats <= 0 || r.isOver() {
 		return *first
 	}
 	alone := r.attempt(first.Check, first.Check.ID+" alone")

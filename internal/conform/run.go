@@ -197,6 +197,9 @@ func (r *run) attempt(c *Check, stream string) Result {
 // tryFairly runs a check, and again if something else than the program may have failed it.
 func (r *run) tryFairly(c *Check, stream string) Result {
 	result := r.try(c, stream)
+	if r.opts.Once {
+		return result
+	}
 	if r.alone && result.used && result.isUnexplained() { // an earlier check may be the reason
 		result = r.try(c, stream+" afresh")
 	}

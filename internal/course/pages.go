@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -90,6 +92,20 @@ func (p page) steps(text string) string {
 		}
 		return fmt.Sprintf("%s\n\n**Check%s:** `%s`\n\n", strings.TrimSpace(section), points, check)
 	})
+}
+
+// Page returns the path of a part's page in a student's folder.
+func Page(part conform.Target) string { return "assignment/" + string(part) + ".md" }
+
+// Task returns the heading of a step and what it asks for, from the page in a student's folder.
+// Both are empty if the page has no such step.
+func Task(folder string, part conform.Target, step int) (title, do string) {
+	text, _ := os.ReadFile(filepath.Join(folder, Page(part))) // students may delete it
+	found := regexp.MustCompile(fmt.Sprintf(`## (Step %d: .*)\n\n\*\*Do:\*\* ((?:.+\n)+)`, step)).FindSubmatch(text)
+	if found == nil {
+		return "", ""
+	}
+	return string(found[1]), strings.Join(strings.Fields(string(found[2])), " ")
 }
 
 // Setting returns the teacher's choices for the page's part.

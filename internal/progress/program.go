@@ -1,5 +1,5 @@
-// Package progress builds the parts of a student's project, and finds out how far each is:
-// by the checks of the assignment's steps alone, without a stored state.
+// Package progress builds the parts of a student's project, and finds out how far each is.
+// It uses only the checks of the assignment's steps, and stores no state.
 package progress
 
 import (
@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,7 +25,9 @@ type Program struct {
 	Part    conform.Target
 	Folder  string // of the project, where its commands run
 	Command course.Program
-	Port    int // that it uses if its command has no {port}
+	Course  *course.Course
+
+	status func(text string) // shows what is running; may be nil
 }
 
 // Open returns a part of the project in a folder.
@@ -33,11 +36,33 @@ func Open(folder string, part conform.Target, c *course.Course) (*Program, error
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{Part: part, Folder: folder, Command: *project.Of(part), Port: c.Of(part).Port}
+	p := &Program{Part: part, Folder: folder, Command: *project.Of(part), Course: c}
 	if p.Command.Run == "" {
 		return nil, fmt.Errorf("project.toml does not say how to start the %s: add run = \"COMMAND\" below [%s]", part, part)
 	}
+	if len(p.Steps()) == 0 {
+		return nil, fmt.Errorf("the course turns all steps of the %s off: remove it from parts in course.toml", part)
+	}
 	return p, nil
+}
+
+func (p *Program) setting() *course.Part { return p.Course.Of(p.Part) }
+
+// Steps returns the part's steps that the course has, in their order.
+func (p *Program) Steps() (steps []int) {
+	for step := 1; step <= conform.ExtraStep; step++ {
+		hasChecks := slices.ContainsFunc(catalog.For(p.Part), func(c *conform.Check) bool { return c.Step == step && !c.Strict })
+		if p.setting().Has(step) && (hasChecks || p.isUnseen(step)) {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+func (p *Program) say(format string, args ...any) {
+	if p.status != nil {
+		p.status(string(p.Part) + ": " + fmt.Sprintf(format, args...))
+	}
 }
 
 // Build builds the program. If the program itself is wrong, the error is a [*BuildError].
@@ -57,16 +82,7 @@ func (p *Program) Build(ctx context.Context) error {
 	return err
 }
 
-// Check runs the checks that apply to the program with these options. Check adds the ones
-// that say how to start the program.
-func (p *Program) Check(ctx context.Context, opts conform.Options) (*conform.Report, error) {
-	checks, err := conform.Select(catalog.For(p.Part), &opts)
-	if err != nil {
-		return nil, err
-	}
-	return p.run(ctx, checks, opts)
-}
-
+// run adds the options that say how to start the program.
 func (p *Program) run(ctx context.Context, checks []*conform.Check, opts conform.Options) (*conform.Report, error) {
 	command := course.Words(p.Command.Run)
 	if err := p.exists(command); err != nil {
@@ -85,7 +101,9 @@ func (p *Program) run(ctx context.Context, checks []*conform.Check, opts conform
 // canBeTold reports whether the program learns its address when it starts.
 func (p *Program) canBeTold() bool { return strings.Contains(p.Command.Run, "{port}") }
 
-func (p *Program) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Port)) }
+func (p *Program) address() string {
+	return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.setting().Port))
+}
 
 func (p *Program) server(ctx context.Context, command []string, opts *conform.Options) (err error) {
 	opts.Address = p.address()

@@ -7,41 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"parley/internal/conform"
 	"parley/internal/course"
 	"parley/internal/progress"
 )
-
-// solution returns a folder with a part's model solution in Python at a step.
-func solution(t *testing.T, part conform.Target, step int) *progress.Program {
-	t.Helper()
-	file := strings.ReplaceAll(string(part), "-", "_") + ".py"
-	text, err := os.ReadFile(filepath.Join("../course/testdata/solutions/python", string(part), file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	source, err := course.ParseSource(string(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	folder := t.TempDir()
-	write(t, filepath.Join(folder, file), source.At(step))
-	return &progress.Program{Part: part, Folder: folder, Command: course.Program{Run: "/usr/bin/python3 " + file + " {host} {port}"}}
-}
 
 func write(t *testing.T, file, text string) {
 	t.Helper()
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestCheck(t *testing.T) {
-	for part, ids := range map[conform.Target]string{conform.Server: "accepts", conform.Client: "client-connect"} {
-		run, err := solution(t, part, 1).Check(t.Context(), conform.Options{Step: 1, Only: []string{ids}})
-		if err != nil || run.Count(conform.Passed) != 1 {
-			t.Errorf("%s: %v, %+v", part, err, run)
-		}
 	}
 }
 

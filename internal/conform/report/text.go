@@ -68,12 +68,6 @@ func (r *Report) WriteText(w io.Writer, opts TextOptions) error {
 		t.list(yellow, r.with(conform.Remark), func(e *entry) string { return strings.Join(e.Remarks, "; ") })
 		t.list(yellow, r.with(conform.Skipped), func(e *entry) string { return e.Message })
 	}
-	for _, note := range slices.Concat(r.troubles(), r.likelyTexts()) {
-		for _, line := range wrapped(printable(note), t.Width) {
-			t.line("%s", t.in(yellow, line))
-		}
-		t.line("")
-	}
 	failed := r.with(conform.Failed)
 	r.writeFailures(t, failed)
 	r.writeResult(t, failed)
@@ -81,8 +75,26 @@ func (r *Report) WriteText(w io.Writer, opts TextOptions) error {
 	return err
 }
 
+// Failures returns the part of the text that says what is wrong, without counts and points.
+func (r *Report) Failures(opts TextOptions) string {
+	t := newText(opts)
+	r.writeFailures(t, r.with(conform.Failed))
+	return strings.TrimRight(t.String(), "\n")
+}
+
+// Paragraph returns Markdown as plain lines that are safe for a terminal.
+func Paragraph(markdown string, opts TextOptions) string {
+	return strings.Join(wrapped(printable(plain(markdown)), newText(opts).Width), "\n")
+}
+
 // writeFailures describes the first failure, and lists the others.
 func (r *Report) writeFailures(t *text, failed []*entry) {
+	for _, note := range slices.Concat(r.troubles(), r.likelyTexts()) {
+		for _, line := range wrapped(printable(note), t.Width) {
+			t.line("%s", t.in(yellow, line))
+		}
+		t.line("")
+	}
 	shown := min(len(failed), 1)
 	switch {
 	case r.detail == Verdicts:

@@ -1,0 +1,83 @@
+package progress
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"parley/internal/conform"
+	"parley/internal/conform/catalog"
+)
+
+// landmarks are checks that no program passes before their step. Running all steps in order
+// would not do: a server echoes at step 11, and must not at step 14.
+var landmarks = []string{
+	"sumclient-asks", "sum-adds",
+	"client-connect", "client-sync", "client-login", "client-public", "client-users", "client-private", "client-inbox",
+	"accepts", "echo", "echo-with-id", "msg-reaches-others", "unknown-command", "help", "login", "users", "privmsg-delivered",
+}
+
+func isLandmark(c *conform.Check) bool { return slices.Contains(landmarks, c.ID) }
+
+// isUnseen reports whether a step changes nothing that a peer can prove.
+func (p *Program) isUnseen(step int) bool {
+	return p.Part == conform.Server && slices.Contains([]int{2, 4, 5, 6, 7, 8, 9, 10, 12, 15}, step)
+}
+
+// glance returns the options of a run whose result a patient one will confirm.
+func glance(step int) conform.Options {
+	return conform.Options{Step: step, Timeout: time.Second, Once: true}
+}
+
+// locate sets s.Furthest, and returns the step to check first. That is the furthest one, unless
+// the program lacks a feature that it should have there, or at the step reached.
+func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
+	p := s.Program
+	p.say("looking for your step")
+	marks := slices.DeleteFunc(slices.Clone(catalog.For(p.Part)), func(c *conform.Check) bool {
+		return !isLandmark(c) || !p.setting().Has(c.Step)
+	})
+	slices.SortFunc(marks, func(a, b *conform.Check) int { return a.Step - b.Step })
+	works, err := p.probe(ctx, marks)
+	for i, c := range marks {
+		if works[i] {
+			s.Furthest = c.Step
+		}
+	}
+	for i, c := range marks {
+		if !works[i] && c.HoldsAt(max(s.Furthest, reached, 1)) {
+			return c.Step, err
+		}
+	}
+	return s.Furthest, err
+}
+
+// probe reports which landmarks the program passes. All of them need a connection, so the first
+// one runs before the others.
+func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]bool, error) {
+	works := make([]bool, len(marks))
+	var all errgroup.Group
+	all.SetLimit(1)
+	if p.canBeTold() {
+		all.SetLimit(2 * runtime.NumCPU())
+	}
+	for i, c := range marks {
+		all.Go(func() error {
+			run, err := p.run(ctx, marks[i:i+1], glance(c.Step))
+			works[i] = err == nil && isRight(run)
+			return err
+		})
+		if c.Step == 1 && (all.Wait() != nil || !works[i]) {
+			break
+		}
+	}
+	return works, all.Wait()
+}
+
+// isRight reports whether all checks of a run have passed.
+func isRight(run *conform.Report) bool {
+	return run.Count(conform.Failed)+run.Count(conform.Skipped) == 0
+}

@@ -1,0 +1,67 @@
+package progress
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"parley/internal/conform"
+	"parley/internal/course"
+)
+
+// Project is a student's folder, and the screen on which its checks appear.
+type Project struct {
+	Folder string
+	Course *course.Course
+	Screen
+}
+
+// open reads project.toml each time, because the student may change it during a watch.
+func (p *Project) open(part conform.Target) (*Program, error) {
+	program, err := Open(p.Folder, part, p.Course)
+	if err == nil {
+		program.status = p.status
+	}
+	return program, err
+}
+
+// Assess is [Program.Assess] for a part, with a status line.
+func (p *Project) Assess(ctx context.Context, part conform.Target, step int) (*Standing, error) {
+	defer p.status("")
+	program, err := p.open(part)
+	if err != nil {
+		return nil, err
+	}
+	if step != 0 && !slices.Contains(program.Steps(), step) {
+		return nil, fmt.Errorf("the %s has no step %s; %s lists its steps", part, course.StepName(step), course.Page(part))
+	}
+	return program.Assess(ctx, step)
+}
+
+// Check shows how far each of the parts is, and reports whether all pass. It describes one
+// failure: that of the [Project.Current] part, or else the first.
+func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (passed bool, err error) {
+	var shown *Standing
+	current := p.Current()
+	for _, part := range parts {
+		s, err := p.Assess(ctx, part, step)
+		if err != nil {
+			return false, err
+		}
+		p.bar(s)
+		if shown == nil || shown.Passes() || part == current && !s.Passes() {
+			shown = s
+		}
+	}
+	p.details(shown)
+	return shown.Passes(), nil
+}
+
+// Hints returns the hints for a step in the project's language.
+func (p *Project) Hints(part conform.Target, step int) ([]string, error) {
+	project, err := course.LoadProject(p.Folder)
+	if err != nil {
+		return nil, err
+	}
+	return course.Hints(part, step, project.Language)
+}

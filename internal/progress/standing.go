@@ -1,0 +1,169 @@
+package progress
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"parley/internal/conform"
+	"parley/internal/conform/catalog"
+)
+
+// Standing says how far a program is.
+type Standing struct {
+	Program *Program
+
+	// Step is the earliest step that fails. If none does, it is the last one that passes.
+	Step int
+	// Furthest is the last step whose main feature works, or 0.
+	Furthest int
+	// Worked means that the failing step has passed earlier. Only [Project.Watch] knows that.
+	Worked bool
+
+	// At most one of these says what is wrong.
+	Failure *conform.Report      // has only the first failure
+	Build   *BuildError          // the program cannot be built
+	Absent  *conform.AbsentError // the server does not listen
+}
+
+// Passes reports whether nothing is wrong up to s.Step.
+func (s *Standing) Passes() bool { return s.Failure == nil && s.Build == nil && s.Absent == nil }
+
+// Assess builds the program and finds its earliest failing step. If step is not 0, it runs
+// just the checks that apply at that step. An error means that there is no verdict.
+func (p *Program) Assess(ctx context.Context, step int) (*Standing, error) {
+	return p.assess(ctx, func(s *Standing) error {
+		if step == 0 {
+			return s.find(ctx, 0, func() {})
+		}
+		s.Step = step
+		return s.verify(ctx, conform.Options{Step: step}, func(*conform.Check) bool { return true })
+	})
+}
+
+// assess builds the program and calls check. The program's own mistakes are not errors.
+func (p *Program) assess(ctx context.Context, check func(*Standing) error) (*Standing, error) {
+	s := &Standing{Program: p, Step: 1}
+	p.say("building")
+	err := p.Build(ctx)
+	if err == nil {
+		err = check(s)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case errors.As(err, &s.Build), errors.As(err, &s.Absent):
+		s.Step, s.Furthest, s.Failure = 1, 0, nil
+	case err != nil:
+		return nil, err
+	}
+	return s, nil
+}
+
+// find climbs from where the program seems to be until a step fails. The student is known to
+// have arrived at the step reached, which may be 0. Then find calls climbed, and checks the earlier
+// steps, which takes longest.
+func (s *Standing) find(ctx context.Context, reached int, climbed func()) error {
+	first, err := s.locate(ctx, reached)
+	if err != nil {
+		return err
+	}
+	passed := 0
+	for _, step := range s.Program.Steps() {
+		if step >= first {
+			if err := s.climb(ctx, step); err != nil {
+				return err
+			}
+		}
+		if !s.Passes() {
+			break
+		}
+		passed = step
+	}
+	climbed()
+	// Work on one step can break earlier ones, and their checks ask for more at later steps.
+	last := s.Step
+	return s.verify(ctx, conform.Options{Step: passed}, func(c *conform.Check) bool {
+		return c.Step < max(passed, first) && c.HoldsAt(last)
+	})
+}
+
+// climb runs the checks that a step adds. If its landmark has failed at a glance, that gets its
+// second chance first: without the feature, all other checks would wait for their timeouts.
+func (s *Standing) climb(ctx context.Context, step int) error {
+	s.Step = step
+	if step > s.Furthest {
+		err := s.verify(ctx, conform.Options{Step: step, Once: true}, func(c *conform.Check) bool { return c.Step == step && isLandmark(c) })
+		if err != nil || !s.Passes() {
+			return err
+		}
+	}
+	return s.verify(ctx, conform.Options{Step: step}, func(c *conform.Check) bool { return c.Step == step })
+}
+
+// verify runs some of the checks that apply at opts.Step, and stores their first failure.
+func (s *Standing) verify(ctx context.Context, opts conform.Options, wanted func(*conform.Check) bool) error {
+	checks := s.Program.checks(opts.Step, wanted)
+	if len(checks) == 0 {
+		return nil
+	}
+	failure, err := s.Program.firstFailure(ctx, checks, opts)
+	if failure != nil {
+		s.Failure, s.Step = failure, opts.Step
+		for _, result := range failure.Results {
+			s.Step = result.Check.Step
+		}
+	}
+	return err
+}
+
+// checks returns the wanted checks that the course has at a step, and all that they need.
+func (p *Program) checks(step int, wanted func(*conform.Check) bool) []*conform.Check {
+	if step == 0 {
+		return nil
+	}
+	held, _ := conform.Select(catalog.For(p.Part), &conform.Options{Step: step}) // only names can be wrong
+	chosen := make(map[string]bool)
+	var choose func(is func(*conform.Check) bool)
+	choose = func(is func(*conform.Check) bool) {
+		for _, c := range held {
+			if !chosen[c.ID] && is(c) {
+				chosen[c.ID] = true
+				choose(func(other *conform.Check) bool { return slices.Contains(c.Needs, other.ID) })
+			}
+		}
+	}
+	choose(func(c *conform.Check) bool { return p.setting().Has(c.Step) && wanted(c) })
+	return slices.DeleteFunc(held, func(c *conform.Check) bool { return !chosen[c.ID] })
+}
+
+// firstFailure runs checks until it knows which one fails first in the order of the steps. It
+// returns a report with only that result, or nil if all is well.
+func (p *Program) firstFailure(ctx context.Context, checks []*conform.Check, opts conform.Options) (*conform.Report, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	open := slices.SortedStableFunc(slices.Values(checks), func(a, b *conform.Check) int { return a.Step - b.Step })
+	known := make(map[*conform.Check]*conform.Result)
+	var first []conform.Result
+	opts.Progress = func(result conform.Result) {
+		known[result.Check] = &result
+		p.say("step %d, %d of %d checks", opts.Step, len(known), len(checks))
+		for ; first == nil && len(open) > 0 && known[open[0]] != nil; open = open[1:] {
+			if next := known[open[0]]; next.Status == conform.Failed && next.Kind != conform.BrokeOff {
+				first = append(first, *next)
+				stop()
+			}
+		}
+	}
+	run, err := p.run(ctx, checks, opts)
+	switch {
+	case err != nil:
+		return nil, err
+	case first == nil && run.Broken != "":
+		return nil, errors.New(run.Broken)
+	case first == nil && run.Died == "":
+		return nil, nil
+	}
+	run.Results, run.Broken, run.Overlooked = first, "", nil
+	return run, nil
+}

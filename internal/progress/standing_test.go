@@ -1,0 +1,151 @@
+package progress_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"parley/internal/conform"
+	"parley/internal/course"
+	"parley/internal/progress"
+)
+
+var everyStep = flag.Bool("every-step", false, "check the solutions of all steps, not only of some")
+
+// student has the folder that `parley course new` writes.
+type student struct {
+	*progress.Project
+	t        *testing.T
+	language string
+}
+
+func newStudent(t *testing.T, name string) student {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("NOT RUN: it needs Python and a JDK; go test without -short does it")
+	}
+	c := course.Default()
+	language, err := c.Language(name)
+	must(t, err)
+	must(t, language.Find(t.Context()))
+	files, err := c.Files(language)
+	must(t, err)
+	folder := t.TempDir()
+	must(t, txtar.Write(files, folder))
+	return student{&progress.Project{Folder: folder, Course: c}, t, name}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// solve saves the model solution of a step, with pairs of texts and their replacements.
+func (s student) solve(part conform.Target, step int, mistakes ...string) {
+	s.t.Helper()
+	files, err := filepath.Glob(filepath.Join("../course/testdata/solutions", s.language, string(part), "*"))
+	must(s.t, err)
+	text, err := os.ReadFile(files[0])
+	must(s.t, err)
+	source, err := course.ParseSource(string(text))
+	must(s.t, err)
+	if step == conform.ExtraStep {
+		step += 2 // the server has three extras
+	}
+	write(s.t, filepath.Join(s.Folder, string(part), filepath.Base(files[0])), strings.NewReplacer(mistakes...).Replace(source.At(step)))
+}
+
+// check returns what `parley course check` prints, which must have the wanted texts.
+func (s student) check(part conform.Target, step int, want ...string) string {
+	s.t.Helper()
+	var screen strings.Builder
+	s.Out = &screen
+	_, err := s.Check(s.t.Context(), []conform.Target{part}, step)
+	must(s.t, err)
+	for _, text := range want {
+		if !strings.Contains(screen.String(), text) {
+			s.t.Errorf("want %q in:\n%s", text, &screen)
+		}
+	}
+	return screen.String()
+}
+
+// The template is step 0. Each solution must pass its step, and fail the next one that asks for more.
+func TestSolutions(t *testing.T) {
+	for part, steps := range map[conform.Target]struct {
+		last     int
+		asksMore []int
+		secret   int // the first step whose solution may cause the name of a secret command
+		sample   map[string]int
+	}{
+		conform.SumClient: {1, []int{1}, 2, map[string]int{"python": 1, "java": 1, "go": 1}},
+		conform.SumServer: {1, []int{1}, 2, map[string]int{"python": 1, "java": 1, "go": 1}},
+		conform.Client:    {9, []int{1, 2, 3, 4, 5, 6, 7, 8, 9}, 7, map[string]int{"python": 6, "java": 2, "go": 22}},
+		conform.Server:    {21, []int{1, 3, 11, 13, 14, 16, 17, 18, 19, 20, 21, 22}, 18, map[string]int{"python": 13, "java": 17, "go": 20}},
+	} {
+		for language, sample := range steps.sample {
+			for step := range conform.ExtraStep + 1 {
+				exists := step <= steps.last || step == conform.ExtraStep && steps.last > 1
+				if !exists || !*everyStep && step != 0 && step != sample {
+					continue
+				}
+				t.Run(fmt.Sprintf("%s/%s/%d", language, part, step), func(t *testing.T) {
+					t.Parallel()
+					s, want := newStudent(t, language), "All steps pass."
+					if step > 0 {
+						s.solve(part, step)
+					}
+					if i, _ := slices.BinarySearch(steps.asksMore, step+1); i < len(steps.asksMore) {
+						want = strings.Replace(fmt.Sprintf("Step %d does not pass yet.", steps.asksMore[i]), "Step 22", "The extra step", 1)
+					}
+					if screen := s.check(part, 0, want); step < steps.secret && secret.MatchString(screen) {
+						t.Errorf("a secret command is in:\n%s", screen)
+					}
+				})
+			}
+		}
+	}
+}
+
+var secret = regexp.MustCompile(`(?i)joke|\busers\b`)
+
+func TestEarlierStepIsBroken(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Client, 6, `answer != "modeok"`, "False")
+	s.check(conform.Client, 0, "✓✓✓✗······", "Step 4 is broken, although step 6 works.", "client-modeok", "Step 4: read the answer")
+}
+
+func TestStepsThatNoCheckSees(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 6)
+	s.check(conform.Server, 0, "✓✓✓???????✗·", "Step 4: let a client wait")
+	s.check(conform.Server, 6, "Step 6 passes.", "Step 7: try it with two clients")
+}
+
+func TestStepsThatAreOff(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.Course.Client.Step, s.Course.Client.Points = 4, map[string]int{"4": 0}
+	s.solve(conform.Client, 3)
+	s.check(conform.Client, 0, " ✓✓✓ ", "All steps pass.")
+}
+
+func TestCompilersFirstError(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "go")
+	s.solve(conform.SumServer, 1, "func main() {", "func main() {\nfirstSlip()\nsecondSlip()")
+	if screen := s.check(conform.SumServer, 0, "It does not build.", "undefined: firstSlip"); strings.Contains(screen, "secondSlip") {
+		t.Error(screen)
+	}
+}

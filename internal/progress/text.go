@@ -1,0 +1,136 @@
+package progress
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"parley/internal/conform"
+	"parley/internal/conform/report"
+	"parley/internal/course"
+	"parley/proto"
+)
+
+// Screen shows standings to a student.
+type Screen struct {
+	Out      io.Writer
+	Terminal bool // understands control sequences
+	Text     report.TextOptions
+}
+
+// status replaces the line that says what is running.
+func (v *Screen) status(text string) {
+	if v.Terminal {
+		report.ReplaceLine(v.Out, text)
+	}
+}
+
+func (v *Screen) printf(format string, args ...any) {
+	v.status("")
+	fmt.Fprintf(v.Out, format, args...)
+}
+
+// bar writes one line with all steps of a program.
+func (v *Screen) bar(s *Standing) {
+	steps, next := s.Program.Steps(), s.Next()
+	var bar strings.Builder
+	for _, step := range steps {
+		mark, colour := "✓", "32"
+		switch {
+		case step > s.Step || s.Build != nil:
+			mark, colour = "·", "2"
+		case s.Passes():
+		case step == s.Step:
+			mark, colour = "✗", "1;31"
+		case step >= next:
+			mark, colour = "?", "33"
+		}
+		if v.Text.Colour {
+			mark = "\x1b[" + colour + "m" + mark + "\x1b[0m"
+		}
+		bar.WriteString(mark)
+	}
+	v.printf("%-10s  %s%*s  %s\n", s.Program.Part, &bar, conform.ExtraStep-len(steps), "", s.headline())
+}
+
+func (s *Standing) headline() string {
+	steps, step := s.Program.Steps(), "Step "+course.StepName(s.Step)
+	if s.Step == conform.ExtraStep {
+		step = "The extra step"
+	}
+	switch {
+	case s.Build != nil:
+		return "It does not build."
+	case s.Passes() && s.Step == conform.ExtraStep:
+		return "All steps pass. Missing extras do not count."
+	case s.Passes() && s.Step == slices.Max(steps):
+		return "All steps pass."
+	case s.Passes():
+		return step + " passes."
+	case s.Worked:
+		return step + ", which worked, is broken."
+	case s.Furthest > s.Step:
+		return fmt.Sprintf("%s is broken, although step %d works.", step, s.Furthest)
+	}
+	return step + " does not pass yet."
+}
+
+// Next returns the step to work on, or 0 if the program is finished. If the student has not begun
+// the failing step, the steps before it that no check can see come first.
+func (s *Standing) Next() int {
+	steps := s.Program.Steps()
+	i := slices.Index(steps, s.Step)
+	switch {
+	case i < 0: // the step is off, but others need it
+		return s.Step
+	case s.Passes():
+		return append(steps, 0)[i+1]
+	}
+	for !s.Worked && s.Furthest > 0 && s.Furthest < s.Step && i > 0 && s.Program.isUnseen(steps[i-1]) {
+		i--
+	}
+	return steps[i]
+}
+
+// details writes what is wrong, and what to do next.
+func (v *Screen) details(s *Standing) {
+	switch {
+	case s.Build != nil:
+		v.printf("\nThe first error of %s:\n", proto.Visible(s.Build.Command))
+		for line := range strings.SplitSeq(s.Build.First(), "\n") {
+			v.printf("  | %s\n", proto.Visible(strings.ReplaceAll(strings.TrimSuffix(line, "\r"), "\t", " ")))
+		}
+		return
+	case s.Absent != nil:
+		v.printf("\n%s\n", report.Paragraph("No client can connect: "+s.Absent.Why+".", v.Text))
+		report.Printed(v.Out, s.Absent.Printed)
+	case s.Failure != nil:
+		v.printf("\n%s\n", report.New(s.Failure, report.Options{Hide: s.hides()}).Failures(v.Text))
+	}
+	v.task(s)
+}
+
+// discovery is the step of the client at which students have to find a command on the wire.
+const discovery = 7
+
+// hides reports whether a failure could give away a command that the student has to discover.
+func (s *Standing) hides() bool {
+	return s.Program.Course.HideCommands || s.Program.Part == conform.Client && s.Step == discovery && s.Furthest < discovery
+}
+
+// task quotes the assignment.
+func (v *Screen) task(s *Standing) {
+	p, next := s.Program, s.Next()
+	if next == 0 {
+		return
+	}
+	if next < s.Step {
+		v.printf("\n%s\n", report.Paragraph(fmt.Sprintf("No check can see the steps marked with ?, so try them by hand. "+
+			"If you are further, say so: parley course check %s --step %d", p.Part, s.Step), v.Text))
+	}
+	if title, do := course.Task(p.Folder, p.Part, next); title != "" {
+		v.printf("\n%s\n%s\n", proto.Visible(title), report.Paragraph(do, v.Text))
+	}
+	v.printf("\nRead on in %s. For a hint: parley course hint %s %s\n", course.Page(p.Part), p.Part, course.StepName(next))
+}
