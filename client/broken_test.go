@@ -138,3 +138,16 @@ func TestLongBrokenLine(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// The server's last line is the cause of the end, even if a command took it for its answer.
+//
+// Rules: P-72
+func TestLastLineCrossesCommand(t *testing.T) {
+	for line, want := range map[string]error{"server full": client.ErrServerFull, "command not supported": io.EOF} {
+		c := dialogue(t, nil, "> sync", "< cmderr "+line, "close")
+		_ = c.Sync(t.Context())
+		if <-c.Done(); !errors.Is(c.Err(), want) {
+			t.Errorf("after %q: got %v, want %v", line, c.Err(), want)
+		}
+	}
+}

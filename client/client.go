@@ -48,7 +48,9 @@ type Client struct {
 	// adds to it, the reader takes from it. It is never closed.
 	unanswered chan *request
 
-	block *block // the answer of several lines that is arriving, or nil; owned by the reader
+	// Owned by the reader.
+	block    *block // the answer of several lines that is arriving, or nil
+	farewell error  // the meaning of the latest line if it is the last one, or nil
 
 	messages queue // messages of others; has its own lock
 

@@ -20,7 +20,7 @@ func FuzzServer(f *testing.F) {
 	f.Add([]byte("\x00\xff\x1b[2J\n\n\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		ours, theirs := net.Pipe()
-		c := client.New(ours, &client.Options{MaxLine: 1000, MaxBytes: 10_000, Trace: func(client.Direction, []byte) {}})
+		c := client.New(ours, &client.Options{MaxLine: 1000, MaxBytes: 10_000, Trace: func(client.Segment) {}})
 		defer c.Close()
 		var all sync.WaitGroup
 		all.Go(func() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"time"
 
 	"parley/proto"
 )
@@ -21,12 +22,11 @@ type Options struct {
 	// address.
 	TLS *tls.Config
 
-	// Trace, if not nil, is called with every line as it is on the wire, including its
-	// line end. It sees a line right before the client sends it, or before a received
-	// line takes effect. A truncated line has no line end. Calls for one direction are
-	// sequential; both directions may call at the same time. The slice is valid during
-	// the call. Trace must not call the client.
-	Trace func(dir Direction, line []byte)
+	// Trace, if not nil, is called with all bytes as they are on the wire, or within TLS.
+	// It sees them right before the client sends them, or before they take effect. Calls
+	// for one direction are sequential; both directions may call at the same time. Trace
+	// must not call the client.
+	Trace func(Segment)
 
 	// MaxLine is the maximum length of a line from the server, in bytes before its LF.
 	// A longer line ends the connection. Default [proto.MaxServerLine] (P-8).
@@ -42,14 +42,14 @@ type Options struct {
 	MaxBytes int
 }
 
-// Direction is the direction of a line; its value is an arrow.
-type Direction byte
-
-// The directions, seen from the client.
-const (
-	Sent     Direction = '>'
-	Received Direction = '<'
-)
+// Segment is the bytes of one write or one read. A write is one line. A read may have
+// many lines or a part of one (P-6), and joins TCP segments that were waiting.
+type Segment struct {
+	From  proto.Side
+	At    time.Time
+	Bytes []byte // valid during the call of Options.Trace
+	Err   error  // of the read that ends the server's stream, such as io.EOF
+}
 
 func (o *Options) orDefaults() Options {
 	var d Options

@@ -1,11 +1,11 @@
 package client
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"parley/proto"
 )
@@ -61,12 +61,13 @@ func (c *Client) source() io.Reader {
 	if c.opts.Trace == nil {
 		return c.conn
 	}
-	return &tap{src: c.conn, show: c.opts.Trace, limit: c.opts.MaxLine}
+	return tap{c.conn, c.opts.Trace}
 }
 
 // take handles one line. An error ends the connection.
 func (c *Client) take(line []byte) error {
 	l, err := proto.ParseServerLine(line)
+	c.farewell = farewell(line, l)
 	switch {
 	case err != nil:
 		return broken(line, c.awaited())
@@ -89,6 +90,19 @@ func (c *Client) take(line []byte) error {
 		return refusal(proto.Unsupported, line, l)
 	}
 	return broken(line, c.awaited())
+}
+
+// farewell returns the refusal of the connection that a line is if EOF follows it, or nil.
+// A server's last line may cross a command, and then it looks like the answer (P-72).
+func farewell(line []byte, l proto.ServerLine) error {
+	if l.Kind != proto.CmdRefused {
+		return nil
+	}
+	err := refusal(proto.Unsupported, line, l)
+	if errors.Is(err, ErrUnsupported) || errors.Is(err, ErrLineTooLong) {
+		return nil
+	}
+	return err
 }
 
 // answer handles the answer to r.
@@ -157,6 +171,8 @@ func (c *Client) explain(err error) error {
 	switch {
 	case errors.Is(err, proto.ErrLineTooLong):
 		return &ProtocolError{Awaited: fmt.Sprintf("a line of at most %d bytes", c.opts.MaxLine), Err: err}
+	case errors.Is(err, io.EOF) && c.farewell != nil:
+		return c.farewell
 	case errors.Is(err, io.EOF) && c.block == nil:
 		return fmt.Errorf("the server closed the connection: %w", io.EOF)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
@@ -187,35 +203,14 @@ func (c *Client) bound(r *request) string {
 	return fmt.Sprintf("an answer to %s of at most %d bytes", r.verb, c.opts.MaxBytes)
 }
 
-// tap passes the server's lines to Trace as they are read.
+// tap passes the server's bytes to Trace as they are read.
 type tap struct {
 	src   io.Reader
-	show  func(Direction, []byte)
-	limit int    // longer lines are passed in pieces
-	held  []byte // the start of a line whose LF has not arrived
+	trace func(Segment)
 }
 
-func (t *tap) Read(p []byte) (int, error) {
+func (t tap) Read(p []byte) (int, error) {
 	n, err := t.src.Read(p)
-	for rest := p[:n]; len(rest) > 0; {
-		end := bytes.IndexByte(rest, '\n') + 1
-		if end == 0 {
-			end = len(rest)
-		}
-		t.held, rest = append(t.held, rest[:end]...), rest[end:]
-		if t.held[len(t.held)-1] == '\n' || len(t.held) > t.limit {
-			t.flush()
-		}
-	}
-	if err != nil {
-		t.flush()
-	}
+	t.trace(Segment{From: proto.Server, At: time.Now(), Bytes: p[:n], Err: err})
 	return n, err
-}
-
-func (t *tap) flush() {
-	if len(t.held) > 0 {
-		t.show(Received, t.held)
-		t.held = t.held[:0]
-	}
 }

@@ -5,38 +5,29 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"parley/client"
 )
 
-// TestTrace shows the lines as they are on the wire: line ends, cut lines and
-// pieces of long ones included.
+// TestTrace shows the bytes in the pieces in which they arrive, and the end of the stream.
 func TestTrace(t *testing.T) {
 	var mu sync.Mutex
 	var got []string
-	opts := &client.Options{MaxLine: 20, Trace: func(dir client.Direction, line []byte) {
+	start := time.Now()
+	opts := &client.Options{Trace: func(s client.Segment) {
 		mu.Lock()
 		defer mu.Unlock()
-		got = append(got, fmt.Sprintf("%c %q", dir, line))
+		got = append(got, fmt.Sprintf("%s %q %v", s.From, s.Bytes, s.Err))
+		if s.At.Before(start) {
+			t.Errorf("%q has the time %v", s.Bytes, s.At)
+		}
 	}}
-	c := dialogue(t, opts, "> sync", "<|msg bob hi\r\nmod", "<|eok\n", "> joke", "<|joke about the 20 bytes", "<| of a line", "close")
+	c := dialogue(t, opts, "> sync", "<|msg bob hi\r\nmod", "<|eok\n", "close")
 	_ = c.Sync(t.Context())
-	_, _ = c.Joke(t.Context())
 	<-c.Done()
-	want := []string{`> "sync\n"`, `< "msg bob hi\r\n"`, `< "modeok\n"`, `> "joke\n"`, `< "joke about the 20 bytes"`}
+	want := []string{`client "sync\n" <nil>`, `server "msg bob hi\r\nmod" <nil>`, `server "eok\n" <nil>`, `server "" EOF`}
 	if !slices.Equal(got, want) {
-		t.Errorf("got  %s\nwant %s", got, want)
-	}
-}
-
-func TestTraceUnfinishedLine(t *testing.T) {
-	var got []string
-	opts := &client.Options{Trace: func(dir client.Direction, line []byte) {
-		got = append(got, fmt.Sprintf("%c %q", dir, line))
-	}}
-	c := dialogue(t, opts, "<|msg bob", "close")
-	<-c.Done()
-	if want := []string{`< "msg bob"`}; !slices.Equal(got, want) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

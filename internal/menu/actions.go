@@ -55,7 +55,7 @@ var actions = [...]action{
 func (m *menu) connect(ctx context.Context, _ []string) error {
 	opts := &client.Options{TLS: m.opts.TLS}
 	if m.opts.Trace {
-		opts.Trace = m.screen.trace
+		opts.Trace = m.screen.tracer()
 	}
 	limited, cancel := context.WithTimeout(ctx, m.opts.Timeout)
 	defer cancel()

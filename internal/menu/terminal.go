@@ -125,13 +125,24 @@ func (s *screen) entered(typed bool) {
 	s.prompted = s.prompted && !typed
 }
 
-// trace prints a line that was sent or received.
-func (s *screen) trace(dir client.Direction, line []byte) {
-	end := ""
-	if text, whole := bytes.CutSuffix(line, []byte("\n")); whole {
-		line, end = text, "⏎"
+// tracer returns a function that prints the lines of one connection.
+func (s *screen) tracer() func(client.Segment) {
+	var unfinished [2][]byte // for each side
+	arrows := [2]string{proto.Client: ">", proto.Server: "<"}
+	return func(seg client.Segment) {
+		all := append(unfinished[seg.From], seg.Bytes...)
+		unfinished[seg.From] = nil
+		for line := range bytes.Lines(all) {
+			switch text, whole := bytes.CutSuffix(line, []byte("\n")); {
+			case whole:
+				s.say("    %s %s⏎", arrows[seg.From], proto.Visible(text))
+			case seg.Err != nil || len(line) > proto.MaxServerLine:
+				s.say("    %s %s", arrows[seg.From], proto.Visible(text))
+			default:
+				unfinished[seg.From] = line
+			}
+		}
 	}
-	s.say("    %c %s%s", dir, proto.Visible(line), end)
 }
 
 func (s *screen) print(text string, prompt bool) {
