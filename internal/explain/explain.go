@@ -9,6 +9,7 @@ package explain
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"time"
 
 	"parley/internal/rules"
@@ -82,6 +83,36 @@ func (e *Event) Meaning() (text, about string) {
 		return "find out what this means", ""
 	}
 	return text + e.means, form.Rules + e.rules
+}
+
+// Explanation returns the meaning, the rules and the time of an answer, safe for a terminal.
+func (e *Event) Explanation() string {
+	text, about := e.Meaning()
+	text = proto.Visible(text)
+	if about != "" {
+		text += " (" + about + ")"
+	}
+	if e.Answers != "" {
+		text += fmt.Sprintf(", after %.1f ms", float64(e.Took.Microseconds())/1000)
+	}
+	return text
+}
+
+// Visible returns the line, safe for a terminal, with ⏎ for its newline and │ where a
+// segment begins.
+func (e *Event) Visible() string {
+	var b strings.Builder
+	from := 0
+	for _, cut := range e.Cuts {
+		b.WriteString(proto.Visible(e.Line[from:cut]) + "│")
+		from = cut
+	}
+	rest, whole := bytes.CutSuffix(e.Line[from:], []byte("\n"))
+	b.WriteString(proto.Visible(rest))
+	if whole {
+		b.WriteString("⏎")
+	}
+	return b.String()
 }
 
 // Conversation explains one connection. Make it with [New].

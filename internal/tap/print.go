@@ -189,39 +189,13 @@ func (w *printed) text(e explain.Event) string {
 		arrow = "←"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %+9.3f %s %s", w.label(e.State.Name), since.Seconds(), arrow, w.pad(visible(e)))
+	fmt.Fprintf(&b, "%s %+9.3f %s %s", w.label(e.State.Name), since.Seconds(), arrow, w.pad(e.Visible()))
 	if !p.show.Raw {
-		b.WriteString("  " + w.colour(faint, explanation(e)))
+		b.WriteString("  " + w.colour(faint, e.Explanation()))
 	}
 	b.WriteByte('\n')
 	for _, f := range e.Findings {
 		b.WriteString(w.colour(red, fmt.Sprintf("%*s! %s: %s (%s)", nameWidth+5, "", f.By, f.Text, f.Rule)) + "\n")
-	}
-	return b.String()
-}
-
-func explanation(e explain.Event) string {
-	text, about := e.Meaning()
-	text = proto.Visible(text)
-	if about != "" {
-		text += " (" + about + ")"
-	}
-	if e.Answers != "" {
-		text += fmt.Sprintf(", after %.1f ms", float64(e.Took.Microseconds())/1000)
-	}
-	return text
-}
-
-// visible shows a line with its newline and the places where segments begin.
-func visible(e explain.Event) string {
-	var b strings.Builder
-	from := 0
-	for _, cut := range append(slices.Clone(e.Cuts), len(e.Line)) {
-		if from > 0 {
-			b.WriteString("│")
-		}
-		b.WriteString(strings.ReplaceAll(proto.Visible(e.Line[from:cut]), `\n`, "⏎"))
-		from = cut
 	}
 	return b.String()
 }
