@@ -170,7 +170,15 @@ func (s *Session) publish(now time.Time) (done bool) {
 	if l.messages == 0 {
 		return true
 	}
-	block := hub.NewBlock(l.store(l.gathered), l.messages)
+	var wire []byte
+	if s.wrote.IsZero() {
+		wire = l.store(l.gathered)
+	} else {
+		// The peer is behind. Through a shared array, each short message that waits for it could hold
+		// 64 KiB that it has sent itself, which count nowhere (P-74).
+		wire = bytes.Clone(l.gathered)
+	}
+	block := hub.NewBlock(wire, l.messages)
 	l.gathered, l.messages = l.gathered[:0], 0
 	return s.ask(now, Ask{Kind: Publish, Block: block, Stamped: s.stamped})
 }

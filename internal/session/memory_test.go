@@ -2,6 +2,7 @@ package session_test
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -318,4 +319,33 @@ func TestTransportCounts(t *testing.T) {
 	if m.Held() >= r.opts.Transport {
 		t.Errorf("nothing waits, and %d bytes are held", m.Held())
 	}
+}
+
+// A peer that does not read sends long messages between the short ones of another. The short ones
+// in its outbox must not hold the long ones in memory, where nobody counts them.
+//
+// Rules: P-74
+func TestOutboxDoesNotHoldOwnMessages(t *testing.T) {
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	r := newRoom(t)
+	r.opts.SpamRate = 0
+	memory := r.limitMemory(1 << 30)
+	deaf, talker := r.join(), r.join()
+	before := heap()
+	for range 1000 {
+		deaf.send("msg " + strings.Repeat("x", 16_000) + "\n")
+		deaf.Wrote(r.now, 0)
+		talker.send("msg hi\n")
+		talker.heard()
+	}
+	deaf.asked, talker.asked = nil, nil
+	if uncounted := heap() - before - memory.Held(); uncounted > session.SharedBlocks(r.opts.OutboxLimit) {
+		t.Errorf("%d bytes wait, and hold %d that do not count", deaf.Queued(), uncounted)
+	}
+	r.endAll()
 }
