@@ -120,16 +120,40 @@ const maxWords = 32
 // client writes is an operator. Words are what the file's tokenizer takes for words.
 func phrasesOf(words string) []string {
 	var quoted []string
+	left := maxWords
 	for word := range strings.FieldsFuncSeq(words, func(r rune) bool { return !isWord(r) }) {
+		word, parts := firstParts(word, left)
 		if word = `"` + word + `"`; !slices.Contains(quoted, word) {
 			quoted = append(quoted, word)
+			left -= parts
 		}
-		if len(quoted) == maxWords {
+		if left == 0 {
 			break
 		}
 	}
 	return quoted
 }
+
+// firstParts shortens a word to at most so many parts, and returns their number. The tokenizer
+// may split a word at a mark, and each part costs as much as a word.
+func firstParts(word string, most int) (_ string, parts int) {
+	parts = 1
+	for i, r := range word {
+		if !unicode.In(r, unicode.Mark, formerMarks) {
+			continue
+		}
+		if parts == most {
+			return word[:i], parts
+		}
+		parts++
+	}
+	return word, parts
+}
+
+// formerMarks are letters that were marks in Unicode 6.1, the version of the tokenizer.
+var formerMarks = &unicode.RangeTable{R16: []unicode.Range16{
+	{Lo: 0x19b0, Hi: 0x19c0, Stride: 1}, {Lo: 0x19c8, Hi: 0x19c9, Stride: 1}, {Lo: 0x1cf2, Hi: 0x1cf3, Stride: 1},
+}}
 
 // isWord reports whether unicode61 takes a rune for a part of a word. Marks are, behind a
 // letter.

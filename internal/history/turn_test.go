@@ -327,3 +327,19 @@ func TestSearchForALongLine(t *testing.T) {
 		t.Errorf("%q, %v", head, err)
 	}
 }
+
+// SQLite may split a word at each mark, and one long word must not pass the limit on words.
+//
+// Rules: X-10
+func TestSearchForALongWord(t *testing.T) {
+	m := open(t, history.Options{File: newFile(t)})
+	m.say(strings.Repeat("a ", 32), strings.Repeat("a ", 31), "किताब", "बात कि").Stored()
+	for _, query := range []string{
+		strings.Repeat("a\u0903", 100), strings.Repeat("a\u19b0", 100), strings.Repeat("a\u1cf2", 32) + " b", "किताब",
+	} {
+		block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest())
+		if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
+			t.Errorf("%.4q: %q, %v", query, head, err)
+		}
+	}
+}
