@@ -50,6 +50,7 @@ type Conn struct {
 	readable bool // a read would not wait
 	writable bool // a write would not wait
 	failed   bool // the network has reported an error
+	deaf     bool // the peer has said that it reads no more
 	queued   bool // in loop.ready
 	dirty    bool // in loop.dirty
 	ended    bool // EOF is sent
@@ -156,7 +157,7 @@ func (c *Conn) tend() {
 	if c.closed {
 		return
 	}
-	if c.failed && !c.peer.Reads() {
+	if c.failed && !c.peer.Reads() || c.deaf && c.peer.State() == session.Full {
 		c.peer.Broken(c.loop.now)
 	}
 	c.write()

@@ -47,6 +47,14 @@ func (l *Loop) Serve(nc net.Conn, serve func(c *Conn) Peer) {
 			l.poller.watch(g)
 		}
 	})
+	if ws, ok := nc.(interface{ OnEnd(f func()) }); ok { // the socket below does not show a close frame
+		ws.OnEnd(func() {
+			l.Post(func() {
+				g.conn.deaf = true
+				g.conn.Touch()
+			})
+		})
+	}
 	buf := make([]byte, guestRead)
 	for range g.next {
 		n, err := nc.Read(buf)

@@ -123,3 +123,30 @@ func TestWhoWaitsForTheDiskMayLeaveAnyWay(t *testing.T) {
 		})
 	}
 }
+
+// So many answers wait for the disk that the server handles no more lines of a browser. It neither
+// reads nor writes then, and still notices the close frame.
+//
+// Rules: P-11, P-71, P-90
+func TestBrowserLeavesWhileItsLinesWait(t *testing.T) {
+	opts := options()
+	opts.History, opts.Web = filepath.Join(t.TempDir(), "said.db"), "127.0.0.1:0"
+	_, addrs := start(t, opts)
+	other := join(t, addrs["chat"])
+	ghost, err := dialWebSocket(t.Context(), addrs["web"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lockFile(t, opts.History)()
+	if _, err := io.WriteString(ghost, "stamp\nmsg one\n"+strings.Repeat("help\n", 2000)); err != nil {
+		t.Fatal(err)
+	}
+	if got := other.line(); got != "msg Anonymous2 one" {
+		t.Fatal(got)
+	}
+	if _, err := io.ReadFull(ghost, make([]byte, len("modeok\n"))); err != nil { // unread bytes would cause a reset
+		t.Fatal(err)
+	}
+	ghost.Close()
+	other.until("users", func(a string) bool { return a == "users Anonymous1" })
+}

@@ -61,6 +61,7 @@ type conn struct {
 	waiting bool        // something in due is on its way
 	hard    *time.Timer // ends the connection, whatever happens; nil before its end has begun
 	ending  Ending
+	onEnd   func() // see OnEnd
 
 	hungUp sync.Once
 
@@ -249,6 +250,19 @@ func (c *conn) end(err error) {
 	c.noWrite = true
 	c.changed.Broadcast()
 	_ = c.nc.SetWriteDeadline(past)
+	if c.onEnd != nil {
+		c.onEnd()
+	}
+}
+
+// OnEnd calls f once nothing more arrives or can be sent, even if nobody reads or writes then.
+// f must not wait.
+func (c *conn) OnEnd(f func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.onEnd = f; c.ended != nil {
+		f()
+	}
 }
 
 // past is a deadline that has always passed already.
