@@ -120,3 +120,19 @@ func TestInspect(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A name that arrives for a member whose connection has closed does not stay taken.
+//
+// Rules: P-11
+func TestNameOfADroppedMember(t *testing.T) {
+	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{})
+	ghost, other := join(t, one), join(t, one)
+	_ = ghost.fails(func(reply func(error)) {
+		one.Rename(ghost.in, "amy", reply)
+		one.Drop(ghost.in)
+	})
+	ghost.leave()
+	if err := other.login("amy"); err != nil {
+		t.Error(err)
+	}
+}

@@ -101,8 +101,11 @@ func (h *Hub) Leave(m *Member) {
 
 // Rename gives m another name and leaves it at the same position (P-22, P-55). If
 // several members request one name, exactly one gets it (P-26) and the others get
-// [ErrNameTaken].
+// [ErrNameTaken]. If m has left, Rename does nothing.
 func (h *Hub) Rename(m *Member, name string) error {
+	if m.gone {
+		return nil
+	}
 	if h.names[name] != nil {
 		return ErrNameTaken
 	}

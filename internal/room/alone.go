@@ -30,6 +30,9 @@ func NewAlone(out Outside, history History) *Alone {
 func (r *Alone) archive() Archive  { return r.history }
 func (r *Alone) outside() *Outside { return &r.out }
 
+// drop does nothing: here a member leaves without waiting.
+func (*Alone) drop(*Member) {}
+
 func (r *Alone) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 	switch a.Kind {
 	case session.Join:

@@ -45,6 +45,7 @@ type Archive interface {
 // Room replies to requests of members, at once if it can.
 type Room interface {
 	ask(m *Member, a session.Ask) (r session.Reply, ok bool)
+	drop(m *Member) // its connection is closing
 	archive() Archive
 	outside() *Outside
 }
@@ -122,8 +123,11 @@ func (m *Member) Broken(now time.Time) {
 	m.query.cancel()
 }
 
-// Closing cancels the query of a peer that is about to see EOF.
-func (m *Member) Closing() { m.query.cancel() }
+// Closing cancels the query of a peer that is about to see EOF, and ends deliveries to it.
+func (m *Member) Closing() {
+	m.query.cancel()
+	m.room.drop(m)
+}
 
 // replied handles a reply that did not come at once.
 func (m *Member) replied(r session.Reply) {

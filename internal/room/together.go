@@ -11,6 +11,7 @@ import (
 type Cluster interface {
 	Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Member, name string))
 	Leave(m *hub.Member, reply func())
+	Drop(m *hub.Member)
 	Rename(m *hub.Member, name string, reply func(error))
 	Publish(from *hub.Member, b *hub.Block, reply func(n int))
 	Whisper(name string, b *hub.Block, reply func(error))
@@ -107,4 +108,11 @@ func (r *Together) leave(m *Member) (left bool) {
 	})
 	within = false
 	return left
+}
+
+// drop ends deliveries to m. It leaves only after the cluster's last reply, which may take long.
+func (r *Together) drop(m *Member) {
+	if m.in != nil {
+		r.cluster.Drop(m.in)
+	}
 }

@@ -9,12 +9,18 @@ import (
 	natsserver "github.com/nats-io/nats-server/v2/server"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
+	"parley/internal/cluster"
 	"parley/internal/server"
 	"parley/proto"
 )
 
 // startNATS starts a NATS server in this process and returns its address.
 func startNATS(t *testing.T) (url string) {
+	t.Helper()
+	return runNATS(t).ClientURL()
+}
+
+func runNATS(t *testing.T) *natsserver.Server {
 	t.Helper()
 	s, err := natsserver.NewServer(&natsserver.Options{
 		Host: "127.0.0.1", Port: natsserver.RANDOM_PORT, JetStream: true, StoreDir: t.TempDir(), NoLog: true, NoSigs: true,
@@ -30,7 +36,7 @@ func startNATS(t *testing.T) (url string) {
 		s.Shutdown()
 		s.WaitForShutdown()
 	})
-	return s.ClientURL()
+	return s
 }
 
 // startNode starts a node of a cluster.
@@ -113,5 +119,31 @@ func TestClusterMetrics(t *testing.T) {
 	}
 	if status, text := get(t, one["admin"], "/healthz"); status != 200 || text != "ok\n" {
 		t.Errorf("%d %q", status, text)
+	}
+}
+
+// A client leaves while its command waits for NATS. Its node must not acknowledge private
+// messages to it until that wait ends.
+//
+// Rules: P-11, P-52
+func TestWhoWaitsForNATSMayLeave(t *testing.T) {
+	for _, command := range []string{"msg hello", "login spirit", "users"} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			nats, opts := runNATS(t), options()
+			opts.SpamRate, opts.Cluster.Grace = 0, time.Hour
+			addr := startNode(t, nats.ClientURL(), "test", "one", opts)["chat"]
+			other, ghost := join(t, addr), join(t, addr)
+			other.expect("login other", "loginok")
+			ghost.expect("login ghost", "loginok")
+			began := time.Now()
+			nats.Shutdown()
+			ghost.expect("async\n"+command, "modeok")
+			ghost.Close()
+			other.until("privmsg ghost hello", func(a string) bool { return a == "msgerr incorrect recipient" })
+			if took := time.Since(began); took >= cluster.Patience {
+				t.Errorf("it was a recipient for %v", took)
+			}
+		})
 	}
 }
