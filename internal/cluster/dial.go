@@ -298,12 +298,15 @@ func (n *remote) entry(from Log, m jetstream.Msg, meta *jetstream.MsgMetadata) E
 }
 
 func (n *remote) Read(ctx context.Context, from uint64, count int) (found []Entry, err error) {
-	consumer, err := n.consume(ctx, Messages, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
+	// NATS limits the number of consumers, so a cancelled read must not leave one behind. These two
+	// requests still have the library's timeout.
+	whole := context.WithoutCancel(ctx)
+	consumer, err := n.consume(whole, Messages, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
 	if err != nil {
 		return nil, err
 	}
 	info := consumer.CachedInfo()
-	defer func() { _ = n.streams[Messages].DeleteConsumer(ctx, info.Name) }() // else it is deleted when it is unused
+	defer func() { _ = n.streams[Messages].DeleteConsumer(whole, info.Name) }() // else it is deleted when it is unused
 	if info.NumPending == 0 {
 		return nil, nil
 	}

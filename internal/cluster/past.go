@@ -13,8 +13,12 @@ import (
 // the node is partitioned, the archive is empty and reports a gap.
 type archive struct{ room *Room }
 
-// oneRead is how many blocks are read in one go.
+// oneRead is how many blocks are read in one go at most.
 const oneRead = 128
+
+// blocksFor returns how many blocks to read for n messages. The block of the given ID may have
+// none of them.
+func blocksFor(n int) uint64 { return uint64(min(n+1, oneRead)) }
 
 // open begins to read. The result is nil while the node is partitioned.
 func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
@@ -43,14 +47,17 @@ type past struct {
 // before. It returns the sequence of the next block to read.
 func (p *past) read(from, to uint64, after, before int64) (next uint64, err error) {
 	entries, err := ask(p.ctx, p.link, func(ctx context.Context) ([]Entry, error) {
-		return p.link.nats.Read(ctx, from, int(min(to-from+1, oneRead)))
+		return p.link.nats.Read(ctx, from, int(to-from+1))
 	})
 	if err != nil || len(entries) == 0 {
 		return to + 1, err
 	}
 	for _, e := range entries {
 		at := proto.Stamp{ID: idOf(p.has.FirstID, e.Sequence), Time: e.Time.UTC().Format(proto.TimeLayout)}
-		if e.Sequence > to || countLines(e.Value) == 0 {
+		if e.Sequence > to {
+			return e.Sequence, nil
+		}
+		if countLines(e.Value) == 0 {
 			continue
 		}
 		for line := range bytes.Lines(e.Value) {
@@ -73,7 +80,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 	}
 	var newer []history.Message
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
-		from := max(p.has.First, to-min(to, oneRead)+1)
+		from := max(p.has.First, to-min(to, blocksFor(n))+1)
 		if _, err := p.read(from, to, 0, id); err != nil {
 			return nil, err
 		}
@@ -91,7 +98,7 @@ func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message,
 		return nil, err
 	}
 	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < proto.MaxBlock; {
-		if from, err = p.read(from, p.has.Last, id, math.MaxInt64); err != nil {
+		if from, err = p.read(from, min(from+blocksFor(n)-1, p.has.Last), id, math.MaxInt64); err != nil {
 			return nil, err
 		}
 	}

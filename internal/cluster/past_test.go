@@ -1,0 +1,56 @@
+package cluster_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/cluster"
+	"parley/proto"
+)
+
+// NATS allows a limited number of consumers, and nodes need them to follow the log. So clients
+// that leave during a query must not leave any behind.
+func TestCancelledQueriesLeaveNoConsumers(t *testing.T) {
+	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{Remember: 1})
+	a := join(t, one)
+	for range 100 {
+		a.says("hello")
+	}
+	for wait := 100 * time.Microsecond; wait < 100*time.Millisecond; wait += wait / 4 {
+		ctx, cancel := context.WithTimeout(t.Context(), wait)
+		_, _ = one.History().Page(ctx, nil, proto.Page{N: 100}, one.History().Newest())
+		cancel()
+	}
+	if n := one.Consumers(); n > 2 { // the node's own, and perhaps one that it has replaced
+		t.Errorf("%d consumers", n)
+	}
+}
+
+// A query for one old message does not read many.
+func TestShortPageReadsLittle(t *testing.T) {
+	const size = 16_000
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, cluster.Options{Remember: 1})
+	a := join(t, one)
+	var ids []int64
+	for range 60 {
+		a.says(strings.Repeat("x", size))
+		ids = append(ids, one.History().Newest())
+	}
+	sent := func() int64 {
+		stats, err := nats.Varz(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return stats.OutBytes
+	}
+	for _, page := range []proto.Page{{Range: proto.Before, ID: ids[30], N: 1}, {Range: proto.Since, ID: ids[30], N: 1}} {
+		before := sent()
+		got := history(t, one, page)
+		if read := sent() - before; read > 15*size || !strings.HasPrefix(got, "history 1\n") {
+			t.Errorf("%+v: %d bytes for %.20q", page, read, got)
+		}
+	}
+}
