@@ -26,7 +26,9 @@ func clusterFlags(flags *pflag.FlagSet, o *cluster.Options) {
 }
 
 // clusterOnly are the settings that need --cluster.
-var clusterOnly = []string{"cluster-name", "cluster-creds", "cluster-ca", "cluster-node", "cluster-replicas", "cluster-retention"}
+var clusterOnly = []string{
+	"cluster-name", "cluster-creds", "cluster-ca", "cluster-node", "cluster-replicas", "cluster-retention", "cluster-storage",
+}
 
 // readCluster completes the options of the cluster.
 func (f *serveFlags) readCluster() error {

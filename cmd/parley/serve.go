@@ -126,6 +126,8 @@ func (f *serveFlags) cluster(flags *pflag.FlagSet) {
 	flags.StringVar(&o.Node, "cluster-node", "", "`name` of this node in logs and status (default the host name)")
 	flags.IntVar(&o.Replicas, "cluster-replicas", cluster.DefaultReplicas, "copies that NATS stores of each message and name")
 	flags.StringVar(&f.clusterRetention, "cluster-retention", cluster.DefaultRetention, "`age` or number of messages to retain in NATS")
+	o.Storage = cluster.DefaultStorage
+	flags.Var((*size)(&o.Storage), "cluster-storage", "maximum size of the messages in NATS")
 }
 
 func (f *serveFlags) others(flags *pflag.FlagSet) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -124,7 +125,7 @@ func namesConfig(o *Options) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name: o.stream(Names), Description: "who is present in the parley cluster " + o.Name,
 		Subjects: []string{o.subject(Names, ">")}, Replicas: o.Replicas,
-		MaxMsgs: -1, MaxMsgsPerSubject: 1, Discard: jetstream.DiscardNew, DenyDelete: true, AllowRollup: true,
+		MaxMsgs: -1, MaxBytes: -1, MaxMsgsPerSubject: 1, Discard: jetstream.DiscardNew, DenyDelete: true, AllowRollup: true,
 		AllowMsgTTL: true, SubjectDeleteMarkerTTL: tombstone,
 	}
 }
@@ -133,8 +134,9 @@ func messagesConfig(o *Options, firstID int64) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name: o.stream(Messages), Description: "messages of the parley cluster " + o.Name,
 		Subjects: []string{o.subject(Messages, "")}, Replicas: o.Replicas,
-		MaxMsgs: int64(cmp.Or(o.Retention.Lines, -1)), MaxAge: o.Retention.For, Duplicates: duplicates,
-		Metadata: map[string]string{baseField: strconv.FormatInt(firstID, 10)},
+		MaxMsgs: int64(cmp.Or(o.Retention.Lines, -1)), MaxAge: o.Retention.For, MaxBytes: int64(cmp.Or(o.Storage, DefaultStorage)),
+		Duplicates: min(duplicates, cmp.Or(o.Retention.For, duplicates)), // NATS refuses more than MaxAge
+		Metadata:   map[string]string{baseField: strconv.FormatInt(firstID, 10)},
 	}
 }
 
@@ -146,6 +148,9 @@ func (n *remote) stream(ctx context.Context, want jetstream.StreamConfig) (s jet
 		s, err = n.ensure(ctx, want)
 		if errors.Is(err, nats.ErrNoResponders) {
 			return nil, errNoJetStream
+		}
+		if err != nil && strings.Contains(err.Error(), "insufficient storage") { // a cluster of NATS servers has no code for it
+			return nil, fmt.Errorf("%w: give NATS more storage, or lower --cluster-storage", err)
 		}
 		if ctx.Err() == nil && !mayPass(err) {
 			return s, err
@@ -167,12 +172,13 @@ func (n *remote) ensure(ctx context.Context, want jetstream.StreamConfig) (jetst
 		return nil, err
 	}
 	config := s.CachedInfo().Config
-	if config.MaxMsgs == want.MaxMsgs && config.MaxAge == want.MaxAge && config.Replicas == want.Replicas {
+	if config.MaxMsgs == want.MaxMsgs && config.MaxAge == want.MaxAge && config.MaxBytes == want.MaxBytes && config.Replicas == want.Replicas {
 		return s, nil
 	}
 	config.MaxMsgs, config.MaxAge, config.Replicas = want.MaxMsgs, want.MaxAge, want.Replicas
+	config.MaxBytes, config.Duplicates = want.MaxBytes, want.Duplicates
 	n.opts.Log.Info("the stream gets other limits", "stream", config.Name,
-		"messages", config.MaxMsgs, "age", config.MaxAge, "replicas", config.Replicas)
+		"messages", config.MaxMsgs, "age", config.MaxAge, "bytes", config.MaxBytes, "replicas", config.Replicas)
 	return n.js.UpdateStream(ctx, config)
 }
 

@@ -21,7 +21,11 @@ const (
 	DefaultLease     = 10 * time.Second
 	DefaultGrace     = 2 * time.Second
 	DefaultRetention = "1000000"
+	DefaultStorage   = 512 << 20
 )
+
+// leastStorage holds the largest block that any --max-line allows.
+const leastStorage = 4 << 20
 
 // Patience is how long NATS may fail to do something before the node goes on alone.
 const Patience = 15 * time.Second
@@ -33,6 +37,7 @@ type Options struct {
 	Node        string            // of this node, for people; default the name of the machine
 	Replicas    int               // NATS servers that keep each message and name; default [DefaultReplicas]
 	Retention   history.Retention // what the stream keeps
+	Storage     int               // bytes that the stream keeps at most; default [DefaultStorage]
 	Remember    int               // messages of it that the node has in memory; default [history.DefaultMemoryLines]
 	Credentials string            // file of NATS credentials; empty: none
 	CA          string            // PEM file of whom to trust for NATS over TLS; empty: the system's
@@ -95,6 +100,8 @@ func (o Options) Validate() (option, problem string) {
 		return "cluster-node", fmt.Sprintf("%q is not a valid name; use up to 64 letters, digits, - and _", o.Node)
 	case o.Replicas < 0 || o.Replicas > 5:
 		return "cluster-replicas", fmt.Sprintf("must be from 1 to 5, not %d", o.Replicas)
+	case o.Storage != 0 && o.Storage < leastStorage:
+		return "cluster-storage", fmt.Sprintf("must be at least %d (4 MiB), not %d", leastStorage, o.Storage)
 	}
 	return "", ""
 }
