@@ -28,10 +28,17 @@ func (p *typist) swap(rest string) (was string) {
 	return was
 }
 
+// stall before a line delays it, as a lost packet does.
+const stall = "…"
+
 func (p *typist) types(parts ...string) {
 	for _, part := range parts {
 		time.Sleep(time.Second) //nolint:forbidigo // in a bubble
 		for line := range strings.SplitAfterSeq(p.swap("")+part, "\n") {
+			line, late := strings.CutPrefix(line, stall)
+			if late {
+				time.Sleep(300 * time.Millisecond) //nolint:forbidigo // in a bubble
+			}
 			if !strings.HasSuffix(line, "\n") {
 				p.swap(line)
 			} else if _, err := io.WriteString(p.keys, line); err != nil {
@@ -52,6 +59,7 @@ func TestPaste(t *testing.T) {
 		shown  string
 	}{
 		"message":          {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n9\nthree\n", "8\n"}, "Not sent: several lines"},
+		"slow network":     {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\ntwo\n" + stall + "9\n", "8\n"}, "Your choice: ha"},
 		"name":             {hello, []string{"1\n", "3\n", "bob\n9\n"}, "Not sent: several lines"},
 		"choice and text":  {hello + "> msg one\n< msgok 0\n", []string{"1\n", "4\none\n"}, "Sent."},
 		"choice and more":  {hello, []string{"1\n", "4\none\n9\n"}, "Not sent: several lines"},

@@ -59,13 +59,17 @@ func (k *keyboard) line(ctx context.Context) (string, error) {
 }
 
 // burstGap is longer than the time between the lines of a paste, and shorter than the time
-// to type one.
-const burstGap = 50 * time.Millisecond
+// to type one. Once there is a paste, it may stall for burstStall, as it does over SSH if a packet
+// is lost (decision 37).
+const (
+	burstGap   = 50 * time.Millisecond
+	burstStall = 500 * time.Millisecond
+)
 
 // burst discards lines while they arrive faster than a person types. It returns their
 // number.
 func (k *keyboard) burst(ctx context.Context) (lines int) {
-	for {
+	for gap := burstGap; ; gap = burstStall {
 		select {
 		case e := <-k.next():
 			if e.err != nil && !errors.Is(e.err, errTooLong) {
@@ -74,7 +78,7 @@ func (k *keyboard) burst(ctx context.Context) (lines int) {
 			}
 			k.coming = nil
 			lines++
-		case <-time.After(burstGap):
+		case <-time.After(gap):
 			if len(k.coming) == 0 { // on a busy machine, both can be ready
 				return lines
 			}
