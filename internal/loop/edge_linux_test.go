@@ -97,7 +97,7 @@ func TestMuchFromElsewhere(t *testing.T) {
 		h.dial(t)
 	}
 	reader := h.dial(t)
-	line := "msg amy " + strings.Repeat("x", 16_000) + "\n"
+	line := "msg amy " + strings.Repeat("x", 16<<10) + "\n" // four of them fill a sweep
 	for range 6 {
 		h.loop.DoInTurn(func() (size int) {
 			for ; size < 64_000; size += len(line) {
