@@ -197,10 +197,13 @@ func (t *ServerT) ready() {
 // program, it also says that the program has ended.
 func (t *ServerT) report(result *Result) {
 	result.used = t.used
+	if result.isHindered() && t.run.alone {
+		t.run.host.replace(t.start) // it may have been ending when the check connected
+	}
 	if result.Status != Failed {
 		return
 	}
-	if result.Kind == Closed && t.run.alone {
+	if (result.Kind == Closed || result.Kind == NotConnected) && t.run.alone {
 		t.run.host.mayEnd()
 	}
 	ending := ""
@@ -210,7 +213,12 @@ func (t *ServerT) report(result *Result) {
 	}
 }
 
-func wholeProgram(ending string) string { return fmt.Sprintf("the whole program ended (%s)", ending) }
+func wholeProgram(ending string) string {
+	if ending == "exit status 0" {
+		return "the whole program ended without an error: a server keeps accepting clients in a loop"
+	}
+	return fmt.Sprintf("the whole program ended (%s)", ending)
+}
 
 // dial connects to the server. If the program does not accept the check's first
 // connection, an earlier check has ended it, so dial starts it again.

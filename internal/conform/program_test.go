@@ -125,7 +125,7 @@ func TestStartsTheServer(t *testing.T) {
 		want, printed, cause := conform.Passed, "", ""
 		switch r.Check.ID {
 		case "kills":
-			want, printed, cause = conform.Failed, "hello", "the whole program ended (exit status 0)"
+			want, printed, cause = conform.Failed, "hello", "the whole program ended without an error: a server keeps accepting clients in a loop"
 		case "fails":
 			want, printed = conform.Failed, "hello"
 		}
@@ -138,6 +138,32 @@ func TestStartsTheServer(t *testing.T) {
 	}
 	if !strings.Contains(report.Died, "exit status 0") || !strings.Contains(report.Died, "before kills") {
 		t.Errorf("died: %q", report.Died)
+	}
+}
+
+// A program that serves only one client may still accept the next connection while it ends. The
+// check of that connection is not skipped: it gets a fresh program.
+func TestServesOneClient(t *testing.T) {
+	var (
+		program *fakeProgram
+		served  atomic.Int32 // the last start that has had its client
+	)
+	program = newFake(t, func(conn net.Conn) bool {
+		if start := program.starts.Load(); served.Swap(start) != start {
+			_, _ = io.WriteString(conn, "supported help\n")
+			_, _ = io.Copy(io.Discard, conn)
+		}
+		return false
+	})
+	asks := func(id string) *conform.Check {
+		c := check(id, func(t *conform.ServerT) { t.Connect("alice").Ignore() })
+		c.Phase = conform.Last
+		return c
+	}
+	for _, r := range runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, asks("first"), asks("second")).Results {
+		if r.Status != conform.Passed {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
 	}
 }
 

@@ -116,6 +116,9 @@ func (r *Result) isUnexplained() bool {
 	return r.Status == Failed && r.Kind != BrokeOff && r.Cause == ""
 }
 
+// isHindered reports whether the check was skipped although the program has to pass it.
+func (r *Result) isHindered() bool { return r.Status == Skipped && !r.Excused }
+
 func (r *Result) isRight() bool { return r.Status == Passed || r.Status == Remark }
 
 // Hint returns the most common cause of the failure. If the real cause is known, it returns "".

@@ -200,7 +200,7 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	if r.opts.Once {
 		return result
 	}
-	if r.alone && result.used && result.isUnexplained() { // an earlier check may be the reason
+	if r.alone && result.used && (result.isUnexplained() || result.isHindered()) { // an earlier check may be the reason
 		result = r.try(c, stream+" afresh")
 	}
 	for n := 1; n < attempts && c.TestClient != nil && result.wasBusy && !result.byHand && result.isUnexplained(); n++ {

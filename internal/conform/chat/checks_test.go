@@ -164,6 +164,23 @@ func TestLateAnswers(t *testing.T) {
 	}
 }
 
+// A server without a loop fails the step of the loop, although its system accepts a second
+// connection while the first one lasts.
+func TestNoLoop(t *testing.T) {
+	address := serve(t, true, func(_ context.Context, conn net.Conn) bool {
+		_, _ = io.Copy(io.Discard, conn)
+		return false
+	})
+	second := slices.DeleteFunc(chat.Checks(), func(c *conform.Check) bool { return c.ID != "second-connects" })
+	report, err := conform.Run(t.Context(), conform.Server, second, conform.Options{Address: address, Step: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := report.Results[0]; r.Kind != conform.NotConnected {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // early starts a server at a step before [forwardStep].
 func early(t *testing.T, step int) (address string) {
 	var (

@@ -17,8 +17,8 @@ var steps = []*conform.Check{
 		Hint:  "Accept in a loop: after one client, serve the next.",
 		TestServer: func(t *conform.ServerT) {
 			t.Note("At this step, the server may serve the second client after the first. It only must not reject it.")
-			t.Dial("alice")
-			t.Pause(conform.Silence) // until a server without a loop has ended, the system accepts for it
+			t.Dial("alice").Leave()
+			t.Pause(conform.Silence) // until a server without a loop has ended, its system still accepts connections
 			t.Dial("bob")
 		},
 	},

@@ -195,7 +195,10 @@ func (r *Report) Verdict() Verdict {
 // sentence returns the verdict for people.
 func (r *Report) sentence() string {
 	n := r.run.Count(conform.Failed)
+	reached, total := r.run.Points()
 	switch verdict := r.Verdict(); {
+	case verdict == AllPassed && reached < total:
+		return "No check failed, but some could not run."
 	case verdict == AllPassed:
 		return "All checks passed."
 	case verdict == NoVerdict:

@@ -294,6 +294,15 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
+// If points are missing, the report does not say that all checks passed.
+func TestNotAllRan(t *testing.T) {
+	run := &conform.Report{Target: conform.Server, Results: []conform.Result{{Check: help, Status: conform.Passed}, {Check: help, Status: conform.Skipped}}}
+	var text strings.Builder
+	if err := plainText(full(run))(&text); err != nil || !strings.Contains(text.String(), "some could not run") {
+		t.Errorf("%v\n%s", err, &text)
+	}
+}
+
 // A run without a verdict says so in every format, and none of them has points that could
 // become a grade.
 func TestNoVerdict(t *testing.T) {
