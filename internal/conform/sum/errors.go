@@ -17,7 +17,7 @@ var errorChecks = []*conform.Check{
 		TestServer: func(t *conform.ServerT) {
 			p := t.Connect("alice")
 			p.Send("bla+bla")
-			p.Expect(conform.Exactly("error").Because(whyNoError("bla+bla")))
+			p.Expect(conform.Exactly("error").Because(whyNoError("bla+bla")).IfMissing(whyUnended))
 			t.Note("The connection stays open, and the next request gets its sum.")
 			p.Send("20+22")
 			p.Expect(conform.Exactly("42").IfMissing(func(string) string {
@@ -47,7 +47,7 @@ var errorChecks = []*conform.Check{
 			p.Send("")
 			p.Expect(anError("").IfMissing(func(part string) string {
 				if part != "" || p.IsEnded() {
-					return ""
+					return whyUnended(part)
 				}
 				return "it does not answer an empty line: a client that waits for an answer hangs"
 			}))
@@ -118,7 +118,15 @@ func anError(request string) conform.Want {
 		Says: conform.Quote("error\n"),
 		Is:   func(got string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(got)), "error") },
 		Why:  whyNoError(request),
+	}.IfMissing(whyUnended)
+}
+
+// whyUnended explains an error that no LF has followed.
+func whyUnended(part string) string {
+	if !strings.EqualFold(part, "error") {
+		return ""
 	}
+	return "it sends this answer without a newline, but others with one"
 }
 
 // refuses sends an invalid request and expects an error. It uses a separate connection,

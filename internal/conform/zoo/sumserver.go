@@ -129,6 +129,8 @@ func (s sum) answer(request string) string {
 			answer = "ERROR"
 		case s.has("sum-silent-at-an-empty-line") && request == "":
 			return silence
+		case s.has("sum-forgets-one-newline"):
+			return answer
 		}
 	}
 	switch {

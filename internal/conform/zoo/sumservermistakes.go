@@ -34,6 +34,7 @@ var sumFlaws = []flaw{
 	{"sum-lingers-too-long", proto.P15, "sum-ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 	{"sum-one-client-at-a-time", proto.S4, "sum-several-clients", "serves one client after the other"},
 	{"sum-dies-of-letters", proto.S2, "sum-error", "crashes if a request is not a number"},
+	{"sum-forgets-one-newline", proto.S2, "sum-error", "answers error without a newline"},
 	{"sum-shouts-errors", proto.S2, "sum-error", "answers ERROR instead of error"},
 	{"sum-closes-at-an-error", proto.S2, "sum-error", "closes the connection after an error"},
 	{"sum-overlooks-what-follows", proto.S2, "sum-error-parts", "adds the numbers at the start of a request and ignores the rest"},
