@@ -134,6 +134,15 @@ func TestGradeClass(t *testing.T) {
 	}
 }
 
+// The sandbox leaves a process behind at each start. No student is blamed for these.
+func TestOrphansOfTheSandbox(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/crashes", "sum-server", "false")
+	if got := gradesOf(t, class)["crashes"]["remarks"]; !strings.HasSuffix(got, "exit status 1") {
+		t.Errorf("got %q", got)
+	}
+}
+
 // Hostile submissions neither disturb others nor see them, and are named as what they are.
 func TestHostileSubmissions(t *testing.T) {
 	class, limits := t.TempDir(), filepath.Join(t.TempDir(), "course.toml")

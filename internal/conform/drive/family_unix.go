@@ -4,6 +4,8 @@ package drive
 
 import (
 	"crypto/rand"
+	"errors"
+	"os"
 	"os/exec"
 	"syscall"
 	"time"
@@ -29,8 +31,23 @@ func newFamily(cmd *exec.Cmd, terminal bool) *family {
 
 func (f *family) start() error { return f.cmd.Start() }
 
-// hasOthers reports whether a process of the session still runs after the program has ended.
-func (f *family) hasOthers() bool { return unix.Kill(-f.cmd.Process.Pid, 0) == nil }
+// sweep kills the rest of the family after the program has ended, and reports whether the
+// program has left a process in its group.
+func (f *family) sweep() (left bool) {
+	group := -f.cmd.Process.Pid
+	left = unix.Kill(group, 0) == nil
+	f.kill()
+	if os.Getpid() != 1 {
+		return left
+	}
+	// The first process of a sandbox inherits all orphans, which count as processes until it
+	// waits for them. The sandbox itself leaves one, so they say nothing about the program.
+	for {
+		if _, err := unix.Wait4(group, nil, 0, nil); err != nil && !errors.Is(err, unix.EINTR) {
+			return false
+		}
+	}
+}
 
 // hangUp tells the session that its terminal is gone.
 func (f *family) hangUp() { _ = unix.Kill(-f.cmd.Process.Pid, unix.SIGHUP) }

@@ -37,8 +37,12 @@ func (f *family) start() (err error) {
 	})
 }
 
-// hasOthers returns false: nobody has needed it here.
-func (*family) hasOthers() bool { return false }
+// sweep kills the rest of the family after the program has ended. It does not find out whether
+// the program has left a process.
+func (f *family) sweep() (left bool) {
+	f.kill()
+	return false
+}
 
 func (f *family) hangUp() { f.kill() }
 

@@ -83,8 +83,7 @@ func (p *process) show(shown func(string)) {
 // await waits for the program, and kills the processes that it has left.
 func (p *process) await() {
 	_ = p.cmd.Wait() // the process state has more details
-	p.left = p.family.hasOthers()
-	p.family.kill()
+	p.left = p.family.sweep()
 	timer := time.NewTimer(drain)
 	defer timer.Stop()
 	select {
