@@ -89,8 +89,9 @@ func (b *box) seal(disk string, size uint64) error {
 // no process is charged for.
 const openFiles = 4096
 
-// spare processes let the watchdog see that the limit is exceeded.
-const spare = 50
+// headroom is how many times its limit of processes the system allows a program. Many programs
+// end when the system refuses a process, so the watchdog needs time to see them before that.
+const headroom = 2
 
 // hideFiles keeps files from the program that the teacher's shell has left open. An open
 // folder would lead out of the sandbox.
@@ -165,7 +166,7 @@ func (b *box) wrap(command []string) []string {
 		return command
 	}
 	words := []string{
-		"prlimit", "--core=0", "--nproc=" + strconv.Itoa(b.processes+spare),
+		"prlimit", "--core=0", "--nproc=" + strconv.Itoa(b.processes*headroom),
 		"bwrap", "--unshare-pid", "--die-with-parent", "--cap-drop", "ALL",
 	}
 	for _, folder := range system {
