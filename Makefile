@@ -5,7 +5,7 @@ FUZZTIME ?= 30s
 SIMTIME ?= 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help run build check test lint words grade-class course-steps fuzz sim sim-mutants bench growth scaling docs soak faults peers mutants vuln
+.PHONY: help run build check test lint words grade-class course-steps fuzz sim sim-mutants bench growth scaling docs soak soak-busy faults peers mutants vuln
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-11s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -58,6 +58,9 @@ docs: ## write the generated pages and tables
 soak: ## simulate a class of 2,000, then run the checker 1,000 times; over an hour
 	@lab/soak.sh 30m 2000
 	@ci/zoo.sh 1000
+
+soak-busy: ## run the checker with 30 seeds next to four busy loops; its results must not change
+	@ci/busy.sh 30
 
 faults: ## kill, freeze and partition nodes and NATS, ten times; half an hour
 	@ci/faults.sh 10

@@ -132,7 +132,10 @@ func TestOverlookedSync(t *testing.T) {
 	}
 }
 
-var rounds = flag.Int("rounds", 25, "how often the correct programs must pass")
+var (
+	rounds = flag.Int("rounds", 25, "how often the correct programs must pass")
+	seeds  = flag.Int("seeds", 6, "how often a program must get the same results")
+)
 
 // A correct program passes all checks every time: no check depends on luck.
 func TestCorrectServers(t *testing.T) {
@@ -149,12 +152,18 @@ func TestCorrectServers(t *testing.T) {
 	}
 }
 
-// The correct clients take longer, because each check starts a program.
+// The correct clients take longer, because each check starts a program. Package chatclient
+// has more rounds for the chat client.
 func TestCorrectClients(t *testing.T) {
-	for _, target := range []conform.Target{conform.Client, conform.SumClient} {
+	for target, n := range map[conform.Target]int{conform.Client: 1, conform.SumClient: *seeds} {
 		t.Run(string(target), func(t *testing.T) {
 			t.Parallel()
-			passesEverything(t, zoo.Correct(target), 1)
+			for seed := range n {
+				t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
+					t.Parallel()
+					passesEverything(t, zoo.Correct(target), uint64(seed))
+				})
+			}
 		})
 	}
 }
@@ -191,14 +200,17 @@ func TestNames(t *testing.T) {
 
 // The same program fails the same checks each time, even if it has a data race.
 func TestSameFailures(t *testing.T) {
-	for _, name := range []string{"iterates-without-a-lock", "one-read-one-line", "names-stay-taken", "sum-one-read-one-request"} {
+	for _, name := range []string{
+		"iterates-without-a-lock", "one-read-one-line", "names-stay-taken", "sum-one-read-one-request", "sum-overflows-at-32-bits",
+		"sumclient-one-read-one-answer",
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m, err := zoo.Find(name)
 			if err != nil {
 				t.Fatal(err)
 			}
-			failed := make([]string, 6)
+			failed := make([]string, *seeds)
 			t.Run("seeds", func(t *testing.T) {
 				for seed := range failed {
 					t.Run(fmt.Sprint(seed), func(t *testing.T) {
