@@ -90,7 +90,8 @@ func (g *Grade) Remark() string {
 	return strings.Join(notes, "; ")
 }
 
-// blocker returns the failure that made the checker skip most checks.
+// blocker returns the failure that made the checker skip most checks. It begins with what
+// happened, because tables cut the end off.
 func (g *Grade) blocker() string {
 	if g.died != "" {
 		return g.died
@@ -99,9 +100,9 @@ func (g *Grade) blocker() string {
 		switch {
 		case r.Status != conform.Failed:
 		case r.Kind == conform.Timeout && r.Cause == "":
-			return cmp.Or(r.Title, r.ID) + ": the program does not answer"
+			return "the program does not answer; check: " + cmp.Or(r.Title, r.ID)
 		default:
-			return cmp.Or(r.Title, r.ID) + ": " + cmp.Or(r.Cause, r.Message)
+			return cmp.Or(r.Cause, r.Message) + "; check: " + cmp.Or(r.Title, r.ID)
 		}
 	}
 	return ""

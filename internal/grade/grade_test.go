@@ -128,7 +128,7 @@ dave        -       -  time is up
 eve         -       -  no project.toml in its main folder names a command
 frank       -       -  project.toml: there is no setting points
 grace       -       -  project.toml must be a regular file of at most 64KiB
-heidi: #1   0       0  client-connect: the program does not answer
+heidi: #1   0       0  the program does not answer; check: client-connect
 ivan        0       0  it has ended
 
 ignored, because a submission is a folder: judy.zip
