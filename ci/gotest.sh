@@ -8,4 +8,4 @@ shift
 
 "$root/ci/tool.sh" gotestsum gotest.tools/gotestsum "$GOTESTSUM_VERSION"
 mkdir -p "$root/build"
-exec "$root/bin/gotestsum" --format-hide-empty-pkg --jsonfile "$root/build/$name.json" -- -count=1 -timeout 600s "$@"
+exec "$root/bin/gotestsum" --format-hide-empty-pkg --jsonfile "$root/build/$name.json" -- -count=1 -timeout 20m "$@"

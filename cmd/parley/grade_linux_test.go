@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -150,6 +151,11 @@ func TestHostileSubmissions(t *testing.T) {
 		t.Fatal(err)
 	}
 	submission(t, class+"/right", "sum-client", "parley zoo client correct-sum-client {host}:{port}")
+	outside, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer outside.Close()
 	hostile := map[string]struct{ script, named string }{
 		"forks":  {"bomb() { bomb | bomb & }; bomb; sleep 1000", "started more than 60 processes and threads"},
 		"memory": {"x=x; while :; do x=$x$x; done", "used more than 200MiB of memory"},
@@ -164,7 +170,7 @@ func TestHostileSubmissions(t *testing.T) {
 			try touch /usr/x
 			try touch /dev/x
 			try unshare --user true
-			try timeout 5 bash -c "exec 3<>/dev/tcp/192.0.2.1/80"
+			try timeout 5 bash -c "exec 3<>/dev/tcp/` + strings.Replace(outside.Addr().String(), ":", "/", 1) + `"
 			exit 42`, "exit status 42"},
 	}
 	for name, h := range hostile {

@@ -25,6 +25,7 @@ mount -t overlay -o "lowerdir=$1,upperdir=$2/changes,workdir=$2/work,userxattr" 
 ip link set lo up
 cd "$1"
 rm -rf bin build
+export GOSUMDB=off # it is out of reach, and modules in the cache have been verified
 export GOBIN="$2/bin" PATH="$2/bin:$PATH"
 shift 2
 exec "$@"`

@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"github.com/creack/pty"
+	"golang.org/x/sys/unix"
 )
 
 // shell is a terminal with a shell, into which a test types.
 type shell struct {
 	t        *testing.T
 	bash     *exec.Cmd
-	keyboard io.Writer
+	keyboard *os.File
 	servers  int // how many there were before the present command
 
 	mu     sync.Mutex
@@ -52,6 +53,10 @@ func newShell(t *testing.T) *shell {
 // stop ends all shells with their commands, and waits until no server listens.
 func stop(t *testing.T, shells []*shell) {
 	for _, sh := range shells {
+		// A command has its own process group, and under nohup it outlives its shell.
+		if group, err := unix.IoctlGetInt(int(sh.keyboard.Fd()), unix.TIOCGPGRP); err == nil && group > 1 {
+			_ = syscall.Kill(-group, syscall.SIGKILL)
+		}
 		_ = syscall.Kill(-sh.bash.Process.Pid, syscall.SIGKILL) // it may have ended
 	}
 	until(t, "the end of all servers", func() (bool, string) { return servers() == 0, "" })
