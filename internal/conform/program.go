@@ -62,11 +62,11 @@ func (h *host) ready(ctx context.Context, alone bool) (start int, used bool, err
 
 // look returns the number of the latest start, and how the program has ended, or "".
 func (h *host) look() (start int, ending string) {
-	if h.program == nil {
-		return 0, ""
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.starts == 0 {
+		return 0, ""
+	}
 	_, ending = h.program.Output()
 	return h.starts, ending
 }
@@ -124,17 +124,18 @@ var errReplaced = errors.New("the server program ended while the check ran")
 // AbsentError means that there is no server to check.
 type AbsentError struct {
 	Why     string // and what to do
+	OrElse  string // another remedy, for users who name the address on the command line
 	Printed string // the last lines of a program that the run has started
 }
 
-func (e *AbsentError) Error() string { return e.Why }
+func (e *AbsentError) Error() string { return e.Why + e.OrElse }
 
 // missing returns why a server that refuses connections cannot be checked, or nil if a
 // started program may still need time.
 func (h *host) missing(address string) *AbsentError {
 	last, ending := h.program.Output()
 	took := time.Since(h.began)
-	why := ""
+	why, orElse := "", ""
 	switch {
 	case strings.HasPrefix(ending, "exit status 0"):
 		why = fmt.Sprintf("the program ended without an error before it listened on %s: it must listen there itself, and not in the background", address)
@@ -144,13 +145,15 @@ func (h *host) missing(address string) *AbsentError {
 		return nil
 	case h.program.Elsewhere() != "":
 		other := h.program.Elsewhere()
-		why = fmt.Sprintf("the program listens on %s, not on %s; change that, or write %s before --", other, address, other)
+		why = fmt.Sprintf("the program listens on %s, not on %s; let it use the address that it is given", other, address)
+		orElse = ", or write " + other + " before --"
 	case took > ListenTime:
-		why = fmt.Sprintf("the program did not listen on %s within %v; if it uses another address, write that before --", address, ListenTime)
+		why = fmt.Sprintf("the program did not listen on %s within %v", address, ListenTime)
+		orElse = "; if it uses another address, write that before --"
 	default:
 		return nil
 	}
-	return &AbsentError{why, last}
+	return &AbsentError{why, orElse, last}
 }
 
 // isLatest reports whether the program has not been started again since this start.

@@ -224,3 +224,24 @@ func TestEndsAfterItsFirstClient(t *testing.T) {
 		}
 	}
 }
+
+// A beginner's server breaks when its first client leaves. The run finds that out only once.
+func TestRepeatsOnAFreshServer(t *testing.T) {
+	program := newFake(t, nil)
+	program.slow = -1
+	var used sync.Map // the starts that have had a check
+	var failures atomic.Int64
+	var checks []*conform.Check
+	for id := range strings.FieldsSeq("a b c d e f") {
+		checks = append(checks, check(id, func(t *conform.ServerT) {
+			if _, again := used.LoadOrStore(program.starts.Load(), true); again {
+				failures.Add(1)
+				t.Fail(conform.WrongLine, "right", "wrong")
+			}
+		}))
+	}
+	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, checks...)
+	if report.Count(conform.Failed) != 0 || failures.Load() > 6 {
+		t.Errorf("%d checks and %d attempts failed; want 0, and at most 6", report.Count(conform.Failed), failures.Load())
+	}
+}

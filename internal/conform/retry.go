@@ -65,6 +65,10 @@ func (r *run) repeat(first *Result) Result {
 	if r.opts.Once || r.repeats <= 0 || r.isOver() {
 		return *first
 	}
+	if r.frail { // on the used server, the check would first wait for its timeout
+		start, _ := r.host.look()
+		r.host.replace(start)
+	}
 	alone := r.attempt(first.Check, first.Check.ID+" alone")
 	if alone.Status == Failed {
 		r.repeats -= alone.Took

@@ -79,6 +79,7 @@ type run struct {
 	ended  map[string]chan struct{} // of checks that run together, by id; closed when the result is there
 
 	repeats time.Duration // how long failed checks may still be repeated; belongs to the run's goroutine
+	frail   bool          // a check has passed only on a fresh server; belongs to the run's goroutine
 
 	looking  sync.Mutex   // held while a goroutine checks whether the server is alive
 	answered atomic.Bool  // the server has answered at least once
@@ -202,6 +203,7 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	}
 	if r.alone && result.used && (result.isUnexplained() || result.isHindered()) { // an earlier check may be the reason
 		result = r.try(c, stream+" afresh")
+		r.frail = r.frail || result.isRight()
 	}
 	for n := 1; n < attempts && c.TestClient != nil && result.wasBusy && !result.byHand && result.isUnexplained(); n++ {
 		result = r.try(c, fmt.Sprintf("%s, repeated %d", stream, n)) // our answers may have come late
@@ -297,6 +299,9 @@ func (r *run) try(c *Check, stream string) (result Result) {
 	defer func() {
 		result = t.result(recover())
 		server.report(&result)
+		if result.Kind == Crashed && client.rig != nil {
+			result.Printed = client.rig.Tail() // a stack trace is hard to read in quotes
+		}
 		result.byHand, result.wasBusy = client.ByHand(), wasBusy()
 		if result.Kind == BrokeOff {
 			r.breakOff(c.ID + ": " + result.Message)

@@ -38,7 +38,7 @@ var connecting = []*conform.Check{
 	{
 		ID: "answers", Rule: proto.P43, Step: answersFrom, Points: 1,
 		Title: "A command has an answer of one line",
-		Hint: "Read until there is a newline. Then send an answer with a newline, and flush it: buffered output such as Java's PrintWriter is not sent " +
+		Hint: "Answer every line, also one that you do not know. End the answer with a newline, and flush it: buffered output such as Java's PrintWriter is not sent " +
 			"before flush().",
 		TestServer: answers,
 	},

@@ -22,7 +22,7 @@ func connecting() []*conform.Check {
 		{
 			ID: "client-disconnect", Rule: proto.P11, Step: stepDisconnect, Points: 2, Needs: needConnect, TestClient: disconnect,
 			Title: "Disconnecting closes the connection without sending anything",
-			Hint:  "Only the state changes and the socket stays open, or the client sends “quit”, which is not a command.",
+			Hint:  "Only the state changes and the socket stays open, or the client sends “quit”, which is not a command. In Python, also close what makefile() has returned.",
 		},
 		{
 			ID: reconnectID, Rule: proto.P11, Step: stepDisconnect, Points: 1, Needs: needConnect, TestClient: reconnect, Survey: surveyDisconnected,

@@ -13,7 +13,7 @@ func listing() []*conform.Check {
 	return []*conform.Check{
 		{
 			ID: usersID, Rule: proto.P55, Step: stepUsers, Points: 3, Needs: needLogin, TestClient: users, Survey: surveyUsers,
-			Title: "Listing users sends “users” and shows every name",
+			Title: "Listing who is connected sends “users” and shows every name",
 			Hint:  "The client sends another command, or drops the first or last name. To see the right command, capture the traffic of a finished client.",
 		},
 		{

@@ -78,6 +78,9 @@ func (s *Server) awaitPort(ctx context.Context) error {
 
 // Output returns the last lines that the program has printed, and how it has ended.
 func (s *Server) Output() (last, ending string) {
+	if s.process == nil { // the first start has failed
+		return "", ""
+	}
 	select {
 	case <-s.process.Ended():
 		ending = s.process.Ending()

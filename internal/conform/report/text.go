@@ -17,6 +17,7 @@ import (
 type TextOptions struct {
 	All     bool // describes all failures, not only the first
 	Verbose bool // also lists what has passed or was skipped
+	Brief   bool // leaves out the rule and the events, so that a failure fits on a screen
 	Colour  bool
 	Width   int // of a line; default 100
 }
@@ -196,11 +197,19 @@ func (t *text) block(e *entry) {
 		{"cause", e.Cause},
 		{"remark", strings.Join(e.Remarks, "; ")},
 		{"common cause", plain(e.Hint)},
-		{"rule", e.ruleInShort()},
 	} {
 		if part.text != "" && (part.name != "actual" || e.Status != conform.Remark) {
 			t.part(part.name, part.text)
 		}
+	}
+	if t.Brief {
+		const most = 5
+		lines := strings.Split(e.Printed, "\n")
+		Printed(t, strings.Join(lines[max(0, len(lines)-most):], "\n"))
+		return
+	}
+	if rule := e.ruleInShort(); rule != "" {
+		t.part("rule", rule)
 	}
 	t.transcript(e)
 	Printed(t, e.Printed)
