@@ -41,6 +41,7 @@ them to FILE, by default chat.pcapng.`,
 			}
 			fmt.Fprintf(w.out, `%s has a conversation of two clients, alice and bob, with a server.
 Open it in Wireshark. Right-click a packet, and choose Follow, TCP Stream.
+Each client has its own stream: change between 0 and 1 in the field Stream.
 
 1. What does each client send first, and what does the server answer?
 2. Alice has asked who is connected. What has she sent, and what has come back?

@@ -65,7 +65,7 @@ func newCourseWatch(w world) *cobra.Command {
 repeats the check that has failed, so you soon know whether your change has helped.
 
 Keys: Enter checks again, h shows the next hint, a checks all steps of all parts, and q
-quits.`,
+quits. The key d shows the details of a failure: its rule and its bytes.`,
 		Example: `  parley course watch`,
 		Args:    takes(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -123,7 +123,7 @@ func (l *linter) solutions(ctx context.Context, dir string) error {
 				failure = err.Error()
 			}
 			if failure != "" {
-				finding = problem(fmt.Sprintf("%s: the %s fails at step %d", folder, part, last), failure)
+				finding = problem(fmt.Sprintf("%s: the %s does not pass up to step %d", folder, part, last), failure)
 			}
 			l.report(ctx, finding)
 		}

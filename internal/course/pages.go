@@ -33,7 +33,7 @@ type page struct {
 
 // pages returns the text of the assignment, for a student with these programs.
 func (c *Course) pages(language Language, programs []txtar.File) ([]txtar.File, error) {
-	pages := []txtar.File{{Name: "protocol.md", Data: []byte(docs.Handout)}}
+	pages := []txtar.File{{Name: "protocol.md", Data: []byte(handout())}}
 	err := fs.WalkDir(pageFiles, "pages", func(file string, d fs.DirEntry, err error) error {
 		name := strings.TrimPrefix(file, "pages/")
 		p := page{Course: c, Language: language, Name: conform.Target(strings.TrimSuffix(path.Base(file), ".md"))}
@@ -48,6 +48,12 @@ func (c *Course) pages(language Language, programs []txtar.File) ([]txtar.File, 
 		return err
 	})
 	return pages, err
+}
+
+// handout returns the protocol for students, who have the program parley but not its source.
+func handout() string {
+	_, text, _ := strings.Cut(docs.Handout, "-->\n\n") // after the note for contributors
+	return strings.ReplaceAll(text, "go run ./cmd/parley", "parley")
 }
 
 func (p page) render(file string) (string, error) {

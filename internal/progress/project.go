@@ -41,12 +41,17 @@ func (p *Project) Assess(ctx context.Context, part conform.Target, step int) (*S
 // Check shows how far each of the parts is, and reports whether all pass. It describes one
 // failure: that of the [Project.Current] part, or else the first.
 func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (passed bool, err error) {
-	var shown *Standing
+	shown, err := p.overview(ctx, parts, step)
+	return err == nil && shown.Passes(), err
+}
+
+// overview is [Project.Check], and returns the standing that it has described.
+func (p *Project) overview(ctx context.Context, parts []conform.Target, step int) (shown *Standing, err error) {
 	current := p.Current()
 	for _, part := range parts {
 		s, err := p.Assess(ctx, part, step)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 		p.bar(s)
 		if shown == nil || shown.Passes() || part == current && !s.Passes() {
@@ -54,7 +59,7 @@ func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (
 		}
 	}
 	p.details(shown)
-	return shown.Passes(), nil
+	return shown, nil
 }
 
 // Hints returns the hints for a step in the project's language.

@@ -130,7 +130,7 @@ func TestStepsThatNoCheckSees(t *testing.T) {
 	s := newStudent(t, "python")
 	s.solve(conform.Server, 6)
 	s.check(conform.Server, 0, "✓✓✓???????✗·", "Step 4: let a client wait")
-	s.check(conform.Server, 6, "Step 6 passes.", "Step 7: try it with two clients")
+	s.check(conform.Server, 6, "✓✓✓???·", "Nothing is broken.", "Step 7: try it with two clients")
 }
 
 func TestStepsThatAreOff(t *testing.T) {
@@ -148,4 +148,11 @@ func TestCompilersFirstError(t *testing.T) {
 	if screen := s.check(conform.SumServer, 0, "It does not build.", "undefined: firstSlip"); strings.Contains(screen, "secondSlip") {
 		t.Error(screen)
 	}
+}
+
+func TestClientWithATypo(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Client, 1, "import sys", "import syss")
+	s.check(conform.Client, 0, "\n  | ModuleNotFoundError")
 }

@@ -38,9 +38,11 @@ func (v *Screen) bar(s *Standing) {
 	for _, step := range steps {
 		mark, colour := "✓", "32"
 		switch {
-		case step > s.Step || s.Build != nil:
+		case step > s.Step || s.isDown():
 			mark, colour = "·", "2"
+		case s.Passes() && step <= s.proven():
 		case s.Passes():
+			mark, colour = "?", "33"
 		case step == s.Step:
 			mark, colour = "✗", "1;31"
 		case step >= next:
@@ -54,6 +56,15 @@ func (v *Screen) bar(s *Standing) {
 	v.printf("%-10s  %s%*s  %s\n", s.Program.Part, &bar, conform.ExtraStep-len(steps), "", s.headline())
 }
 
+// proven returns the last step up to s.Step that a check can see.
+func (s *Standing) proven() int {
+	step := s.Step
+	for s.Program.isUnseen(step) {
+		step--
+	}
+	return step
+}
+
 func (s *Standing) headline() string {
 	steps, step := s.Program.Steps(), "Step "+course.StepName(s.Step)
 	if s.Step == conform.ExtraStep {
@@ -62,6 +73,10 @@ func (s *Standing) headline() string {
 	switch {
 	case s.Build != nil:
 		return "It does not build."
+	case s.isDown():
+		return "It does not start any more."
+	case s.Passes() && s.proven() < s.Step:
+		return "Nothing is broken. Try the steps with ? by hand."
 	case s.Passes() && s.Step == conform.ExtraStep:
 		return "All steps pass. Missing extras do not count."
 	case s.Passes() && s.Step == slices.Max(steps):
@@ -75,6 +90,9 @@ func (s *Standing) headline() string {
 	}
 	return step + " does not pass yet."
 }
+
+// isDown reports whether the program fails before any step can be judged, as with a syntax error.
+func (s *Standing) isDown() bool { return s.Build != nil || s.Absent != nil && s.Worked }
 
 // Next returns the step to work on, or 0 if the program is finished. If the student has not begun
 // the failing step, the steps before it that no check can see come first.
@@ -101,12 +119,13 @@ func (v *Screen) details(s *Standing) {
 		for line := range strings.SplitSeq(s.Build.First(), "\n") {
 			v.printf("  | %s\n", proto.Visible(strings.ReplaceAll(strings.TrimSuffix(line, "\r"), "\t", " ")))
 		}
-		return
 	case s.Absent != nil:
 		v.printf("\n%s\n", report.Paragraph("No client can connect: "+s.Absent.Why+".", v.Text))
 		report.Printed(v.Out, s.Absent.Printed)
 	case s.Failure != nil:
-		v.printf("\n%s\n", report.New(s.Failure, report.Options{Hide: s.hides()}).Failures(v.Text))
+		text := v.Text
+		text.All = true // there is no flag --all that could show the other events
+		v.printf("\n%s\n", report.New(s.Failure, report.Options{Hide: s.hides()}).Failures(text))
 	}
 	v.task(s)
 }
@@ -122,7 +141,7 @@ func (s *Standing) hides() bool {
 // task quotes the assignment.
 func (v *Screen) task(s *Standing) {
 	p, next := s.Program, s.Next()
-	if next == 0 {
+	if next == 0 || s.isDown() {
 		return
 	}
 	if next < s.Step {

@@ -15,7 +15,7 @@ import (
 // watch is the state of [Project.Watch]. While a job runs, the job owns the screen and all
 // fields except stop.
 type watch struct {
-	*Project
+	Project
 	stop func() // cancels the job, and waits for it
 
 	part    conform.Target                     // that is shown
@@ -35,7 +35,8 @@ func (p *Project) Watch(ctx context.Context, part conform.Target, keys <-chan by
 	saves, known := make(chan string), scan(p.Folder)
 	poller.Go(func() { poll(ctx, p.Folder, known, saves) })
 
-	w := &watch{Project: p, stop: func() {}, part: part, reached: map[conform.Target]int{}, failed: map[conform.Target]*conform.Report{}}
+	w := &watch{Project: *p, stop: func() {}, part: part, reached: map[conform.Target]int{}, failed: map[conform.Target]*conform.Report{}}
+	w.Text.Brief = true
 	defer func() { w.stop() }()
 	w.start(ctx, w.check)
 	for {
@@ -54,6 +55,8 @@ func (p *Project) Watch(ctx context.Context, part conform.Target, keys <-chan by
 				w.start(ctx, w.checkAll)
 			case 'h':
 				w.start(ctx, w.hint)
+			case 'd':
+				w.start(ctx, w.explain)
 			case 'q', 'C' - '@', 'D' - '@': // a raw terminal sends Ctrl-C as a key
 				return
 			}
@@ -75,7 +78,7 @@ func (w *watch) start(ctx context.Context, job func(context.Context) error) {
 		if err != nil {
 			w.printf("%s\n", proto.Visible(err.Error()))
 		}
-		w.printf("\nSave a file, or press: Enter run again · h hint · a all steps · q quit\n")
+		w.printf("\nSave a file, or press: Enter again · h hint · d details · a all steps · q quit\n")
 	})
 }
 
@@ -89,7 +92,11 @@ func (w *watch) begin(what string) {
 
 func (w *watch) checkAll(ctx context.Context) error {
 	w.begin("all parts")
-	_, err := w.Check(ctx, w.Course.Parts, 0)
+	shown, err := w.overview(ctx, w.Course.Parts, 0)
+	if err == nil {
+		w.part, w.hinted = shown.Program.Part, 0
+		w.remember(shown)
+	}
 	return err
 }
 
@@ -116,6 +123,9 @@ func (w *watch) check(ctx context.Context) error {
 		return err
 	}
 	w.remember(s)
+	if shown != nil && shown != s.Failure {
+		w.begin("the earlier steps of the " + string(w.part))
+	}
 	if shown == nil || shown != s.Failure {
 		w.details(s)
 	}
@@ -156,12 +166,33 @@ func (w *watch) remember(s *Standing) {
 	}
 }
 
+// catchUp repeats a check that a key has cancelled before its verdict.
+func (w *watch) catchUp(ctx context.Context) error {
+	if w.latest != nil {
+		return nil
+	}
+	return w.check(ctx)
+}
+
+// explain shows the latest failure with its rule and its events.
+func (w *watch) explain(ctx context.Context) error {
+	if err := w.catchUp(ctx); err != nil {
+		return err
+	}
+	full := w.Screen
+	full.Text.Brief = false
+	full.details(w.latest)
+	return nil
+}
+
 // hint shows the next hint for the step in work.
 func (w *watch) hint(ctx context.Context) error {
-	if w.latest == nil { // the key has cancelled the check
-		if err := w.check(ctx); err != nil {
-			return err
-		}
+	if err := w.catchUp(ctx); err != nil {
+		return err
+	}
+	if w.latest.isDown() {
+		w.printf("\nCorrect the error above first.\n")
+		return nil
 	}
 	hints, err := w.Hints(w.part, w.latest.Next())
 	text := "There is no further hint."

@@ -72,7 +72,9 @@ func TestWatch(t *testing.T) {
 	s.solve(conform.Server, 3)
 	w.sees("step 3 passes now", "All steps pass.")
 	s.solve(conform.Server, 3, "while True:", "while True")
-	w.sees("SyntaxError", "Step 1, which worked, is broken.")
+	if screen := w.sees("SyntaxError", "It does not start any more."); strings.Contains(screen, "Step 1") {
+		t.Errorf("a typo must not send the student back to step 1:\n%s", screen)
+	}
 
 	s.solve(conform.Server, 3, "import time", "import time; time.sleep(600)")
 	w.sees("Checking the server")
@@ -140,4 +142,32 @@ func TestPortOfALeftover(t *testing.T) {
 	leftover.Close()
 	w.keys <- '\r'
 	w.sees("TODO step 1")
+}
+
+// No check runs before this one, so the run looks at a server that it has not started yet.
+func TestFirstLookAtACheckThatRunsAlone(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.SumServer, 1, ".start()", ".run()")
+	w := s.watch(conform.SumServer)
+	if screen := w.sees("sum-several-clients", "q quit"); strings.Count(screen, "\n") >= 24 {
+		t.Errorf("the failure scrolls out of a small terminal:\n%s", screen)
+	}
+	w.keys <- 'd'
+	w.sees("Events", "q quit")
+	s.solve(conform.SumServer, 1)
+	w.sees("At first sight", "All steps pass.")
+}
+
+func TestHintAfterAllParts(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.Course.Parts, s.Course.Server.Step = []conform.Target{conform.Server, conform.Client}, 1
+	s.solve(conform.Server, 1)
+	w := s.watch(conform.Server)
+	w.sees("q quit")
+	w.keys <- 'a'
+	w.sees("hint client 1", "q quit")
+	w.keys <- 'h'
+	w.sees("What does your program have to know")
 }
