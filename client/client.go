@@ -62,8 +62,8 @@ type Client struct {
 }
 
 // Dial connects to the server at addr, a host with or without a port. The default port
-// is 1300 (P-1), or 1380 over TLS. opts may be nil. The context limits connecting and
-// the TLS handshake only.
+// is 1300 (P-1), or 1380 over TLS. opts may be nil. The context limits connecting, the
+// TLS handshake and the answer to Options.Token only.
 //
 // The connection starts in asynchronous mode (P-40) with a given name (P-20). After the
 // first answer it is certain to be a member, whom others reach (P-12).
@@ -76,11 +76,16 @@ func Dial(ctx context.Context, addr string, opts *Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(conn, opts), nil
+	c := New(conn, opts)
+	if err := c.sendToken(ctx); err != nil {
+		_ = c.Close() // never fails
+		return nil, err
+	}
+	return c, nil
 }
 
 // New returns a client for an existing connection, such as a tunnel or, in tests, a
-// [net.Pipe]. The client owns conn from then on. It ignores Options.TLS.
+// [net.Pipe]. The client owns conn from then on. It ignores Options.TLS and Options.Token.
 func New(conn net.Conn, opts *Options) *Client {
 	o := opts.orDefaults()
 	c := &Client{
@@ -111,7 +116,7 @@ func (c *Client) Done() <-chan struct{} { return c.done }
 // [io.EOF] if the server closed the connection between two lines, and
 // [io.ErrUnexpectedEOF] if it did so within a line or an answer. It wraps [ErrClosed]
 // if this side closed the connection. It is a [*ProtocolError] if the server broke the
-// protocol, and a [*Refused] if the server did not accept the connection (P-72).
+// protocol, and a [*Refused] if the server refused or ended the connection (P-72, P-75).
 // Otherwise it is a network error.
 func (c *Client) Err() error {
 	select {

@@ -21,6 +21,8 @@ var (
 	ErrUnsupported  = errors.New("command not supported")        // P-30
 	ErrLineTooLong  = errors.New("line too long for the server") // P-8
 	ErrServerFull   = errors.New("server full")                  // P-72
+
+	ErrTooManyRequests = errors.New("too many requests from this address") // P-76
 )
 
 var refusals = map[string]error{
@@ -32,9 +34,18 @@ var refusals = map[string]error{
 	proto.CmdUnsupported:  ErrUnsupported,
 	proto.CmdLineTooLong:  ErrLineTooLong,
 	proto.CmdServerFull:   ErrServerFull,
+
+	proto.CmdTooManyRequests: ErrTooManyRequests,
+	proto.CmdKicked:          ErrKicked,
+	proto.CmdBanned:          ErrBanned,
+	proto.CmdNotAllowed:      ErrNotAllowed,
+	proto.CmdTokenRequired:   ErrTokenRequired,
+	proto.CmdWrongToken:      ErrWrongToken,
+	proto.CmdTokenNeedsTLS:   ErrTokenNeedsTLS,
 }
 
-// Refused is an answer that refuses a command. The connection continues.
+// Refused is an answer that refuses a command. The connection continues, unless the
+// server is full or the client is [Unwelcome].
 type Refused struct {
 	// Command is the refused command, or [proto.Unsupported] if the server refused the
 	// connection (P-72).
@@ -48,7 +59,7 @@ type Refused struct {
 }
 
 func refusal(verb proto.Verb, line []byte, l proto.ServerLine) *Refused {
-	e := &Refused{Command: verb, Kind: l.Kind, Reason: string(l.Text), is: refusals[string(line)+"\n"]}
+	e := &Refused{Command: verb, Kind: l.Kind, Reason: string(l.Text), is: refusals[proto.WithoutDetails(string(line))]}
 	if l.Kind == proto.MsgRefused && strings.HasPrefix(e.Reason, "spam") {
 		e.is = ErrSpam
 	}
@@ -56,8 +67,11 @@ func refusal(verb proto.Verb, line []byte, l proto.ServerLine) *Refused {
 }
 
 func (e *Refused) Error() string {
+	if errors.Is(e.is, ErrKicked) || errors.Is(e.is, ErrBanned) {
+		return "you were " + proto.Visible(e.Reason)
+	}
 	what := e.Command.String()
-	if e.Command == proto.Unsupported {
+	if e.Command == proto.Unsupported || Unwelcome(e.is) {
 		what = "the connection"
 	}
 	return fmt.Sprintf("the server refused %s: %s", what, proto.Visible(e.Reason))

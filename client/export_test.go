@@ -5,3 +5,6 @@ const (
 	MaxUnanswered = maxUnanswered
 	MessageCost   = messageCost
 )
+
+// SendToken is the part of Dial that follows the connection.
+var SendToken = (*Client).sendToken

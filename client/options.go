@@ -22,6 +22,10 @@ type Options struct {
 	// address.
 	TLS *tls.Config
 
+	// Token, if not empty, is the access token that [Dial] presents, over TLS or
+	// loopback only. A server that needs no token is not an error. Trace sees stars instead.
+	Token string
+
 	// Trace, if not nil, is called with all bytes as they are on the wire, or within TLS.
 	// It sees them right before the client sends them, or before they take effect. Calls
 	// for one direction are sequential; both directions may call at the same time. Trace

@@ -36,6 +36,7 @@ var want = [proto.NumVerbs]struct{ yes, no proto.Kind }{
 	proto.StampLines: {yes: proto.ModeSwitched},
 	proto.History:    {yes: proto.HistoryFollows},
 	proto.Search:     {yes: proto.FoundFollows},
+	proto.Token:      {yes: proto.TokenAccepted},
 }
 
 // read passes every line from the server to its recipient. It runs in the reader
@@ -99,7 +100,7 @@ func farewell(line []byte, l proto.ServerLine) error {
 		return nil
 	}
 	err := refusal(proto.Unsupported, line, l)
-	if errors.Is(err, ErrUnsupported) || errors.Is(err, ErrLineTooLong) {
+	if errors.Is(err, ErrUnsupported) || errors.Is(err, ErrLineTooLong) || errors.Is(err, ErrTooManyRequests) {
 		return nil
 	}
 	return err
@@ -171,7 +172,7 @@ func (c *Client) explain(err error) error {
 	switch {
 	case errors.Is(err, proto.ErrLineTooLong):
 		return &ProtocolError{Awaited: fmt.Sprintf("a line of at most %d bytes", c.opts.MaxLine), Err: err}
-	case errors.Is(err, io.EOF) && c.farewell != nil:
+	case errors.Is(err, io.EOF) && c.farewell != nil, Unwelcome(c.farewell):
 		return c.farewell
 	case errors.Is(err, io.EOF) && c.block == nil:
 		return fmt.Errorf("the server closed the connection: %w", io.EOF)

@@ -118,7 +118,11 @@ func (c *Client) send(ctx context.Context, r *request, line []byte) error {
 // it may still find the server's last line.
 func (c *Client) write(ctx context.Context, verb proto.Verb, line []byte) error {
 	if c.opts.Trace != nil {
-		c.opts.Trace(Segment{From: proto.Client, At: time.Now(), Bytes: line})
+		shown := line
+		if verb == proto.Token {
+			shown = []byte(tracedToken)
+		}
+		c.opts.Trace(Segment{From: proto.Client, At: time.Now(), Bytes: shown})
 	}
 	cut := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {

@@ -20,6 +20,7 @@ const (
 	StampLines // stamp
 	History
 	Search
+	Token
 	numVerbs
 )
 
@@ -41,6 +42,7 @@ var verbNames = [NumVerbs]string{
 	StampLines:  "stamp",
 	History:     "history",
 	Search:      "search",
+	Token:       "token",
 }
 
 // String returns the word on the wire.
@@ -55,7 +57,7 @@ func (v Verb) String() string {
 type Command struct {
 	Verb Verb
 	Name []byte // login: the name as sent, valid or not; privmsg: the recipient
-	Text []byte // msg, privmsg: the text as sent, see [AppendText]; search: the words
+	Text []byte // msg, privmsg: the text as sent, see [AppendText]; search: the words; token: the secret
 	Page Page   // history: the requested part
 }
 
@@ -101,9 +103,9 @@ func ParseCommand(line []byte) Command {
 		if page, ok := parsePage(arg, hasArg); ok {
 			return Command{Verb: History, Page: page}
 		}
-	case Search:
+	case Search, Token:
 		if hasArg {
-			return Command{Verb: Search, Text: arg}
+			return Command{Verb: verb, Text: arg}
 		}
 	default:
 		if !hasArg {
@@ -143,6 +145,8 @@ func lookup(word []byte) Verb {
 		return History
 	case "search":
 		return Search
+	case "token":
+		return Token
 	}
 	return Unsupported
 }

@@ -28,6 +28,7 @@ const (
 	PrivateMessage
 	HistoryFollows
 	FoundFollows
+	TokenAccepted
 )
 
 // ServerLine is a parsed line of a server. Its slices alias the line.
@@ -85,7 +86,7 @@ func parseServerLine(line []byte) (l ServerLine, ok bool) {
 	case InboxFollows, FoundFollows:
 		n, ok := parseCount(rest)
 		return ServerLine{Kind: kind, Count: n}, ok
-	case LoginAccepted, ModeSwitched:
+	case LoginAccepted, ModeSwitched, TokenAccepted:
 		return ServerLine{Kind: kind}, len(word) == len(line)
 	default:
 		return ServerLine{Kind: kind, Text: rest}, kind != 0
@@ -133,6 +134,8 @@ func kindOf(word []byte) Kind {
 		return HistoryFollows
 	case "search":
 		return FoundFollows
+	case "tokenok":
+		return TokenAccepted
 	case "cmderr":
 		return CmdRefused
 	}

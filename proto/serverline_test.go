@@ -68,7 +68,7 @@ func TestAnswersArePrintableASCII(t *testing.T) {
 	for _, line := range []string{
 		proto.LoginOK, proto.LoginBadName, proto.LoginTaken, proto.LoginNotNow, proto.ModeOK,
 		proto.MsgUnauthorized, proto.MsgNoRecipient, proto.CmdUnsupported, proto.CmdLineTooLong,
-		proto.CmdServerFull, proto.HelpAnswer,
+		proto.CmdServerFull, proto.TokenOK, proto.HelpAnswer,
 		string(proto.AppendSpamBlocked(nil, 10)), string(proto.AppendAnonymous(nil, 7)) + "\n",
 	} {
 		text, lf := line[:len(line)-1], line[len(line)-1]

@@ -57,6 +57,7 @@ var commands = [proto.NumVerbs]command{
 	proto.Joke:        {run: (*Session).joke, answers: true},
 	proto.StampLines:  {run: (*Session).stamp},
 	proto.History:     {run: (*Session).settle, answers: true},
+	proto.Token:       {run: (*Session).unsupported},
 	proto.Search:      {run: (*Session).settle, answers: true},
 }
 
