@@ -131,7 +131,7 @@ func Default() *Course {
 		Parts: []conform.Target{conform.SumClient, conform.SumServer, conform.Client, conform.Server},
 		Host:  "127.0.0.1",
 		Limits: Limits{
-			Build: 2 * time.Minute, Time: 5 * time.Minute, Memory: 1 << 30, Disk: 256 << 20, Processes: 500,
+			Build: 5 * time.Minute, Time: 5 * time.Minute, Memory: 1 << 30, Disk: 256 << 20, Processes: 500,
 		},
 	}
 	for _, language := range Languages() {

@@ -72,7 +72,9 @@ func TestWatch(t *testing.T) {
 	s.solve(conform.Server, 3)
 	w.sees("step 3 passes now", "All steps pass.")
 	s.solve(conform.Server, 3, "while True:", "while True")
-	if screen := w.sees("SyntaxError", "It does not start any more."); strings.Contains(screen, "Step 1") {
+	w.sees("SyntaxError", "It does not build.")
+	s.solve(conform.Server, 3, "import socket", "")
+	if screen := w.sees("NameError", "It does not start any more."); strings.Contains(screen, "Step 1") {
 		t.Errorf("a typo must not send the student back to step 1:\n%s", screen)
 	}
 
