@@ -282,3 +282,12 @@ func TestSecret(t *testing.T) {
 		}
 	}
 }
+
+// A line costs the board much more than its bytes, so many short ones are a flood too.
+func TestFloodOfShortLines(t *testing.T) {
+	b := board.New()
+	b.Connect(time.Now(), 1, "chat", "").Received(time.Now(), bytes.Repeat([]byte("\n"), 30_000))
+	if faults := look(t, b).Tiles[0].Faults; len(faults) != 1 || !strings.Contains(faults[0].Text, "more than the board") {
+		t.Errorf("%+v", faults)
+	}
+}

@@ -13,8 +13,8 @@ const (
 	// the page.
 	period = 5 * time.Second
 	// maxQueue and maxShare limit the bytes in the queue, in all and of one connection. An
-	// event counts as eventSize more. If others fill the queue, each connection still has
-	// room for minShare.
+	// event counts as eventSize more for each of its lines. If others fill the queue, each
+	// connection still has room for minShare.
 	maxQueue, maxShare, minShare = 32 << 20, 256 << 10, 2 << 10
 	eventSize                    = 100
 	// answerSize is how many bytes of an answer the board needs.
@@ -72,7 +72,7 @@ func (c *Connection) Sent(at time.Time, p []byte, whole bool) {
 }
 
 func (c *Connection) pass(at time.Time, from proto.Side, p []byte) {
-	if !c.add(len(p)+eventSize, func() { c.board.follow(c.tile, at, from, p) }) {
+	if !c.add(len(p)+eventSize*max(1, bytes.Count(p, []byte("\n"))), func() { c.board.follow(c.tile, at, from, p) }) {
 		c.lost = true
 		c.add(0, c.tile.lose)
 	}
