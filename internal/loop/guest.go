@@ -78,6 +78,7 @@ func (g *guest) read([]byte) ([]byte, bool, error) {
 		return nil, false, g.rerr
 	case !g.reading:
 		g.reading = true
+		_ = g.nc.SetReadDeadline(time.Time{}) // renews MaxRead of a wire.Patient
 		g.next <- struct{}{}
 	}
 	return nil, false, errWait

@@ -55,7 +55,7 @@ func (v *visits) Accept() (net.Conn, error) {
 		}
 		at := v.gate.enter(remoteOf(nc).Addr(), true)
 		if at.taken {
-			return &visitor{v.svc.server.patient(nc), at}, nil
+			return &visitor{v.svc.patient(nc), at}, nil
 		}
 		v.svc.turnAway(nc, at, httpFull)
 	}

@@ -15,12 +15,16 @@ import (
 	"log/slog"
 	"math/big"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/coder/websocket"
 
 	"parley/internal/server"
 )
@@ -280,4 +284,40 @@ func TestIdleGuestsLeaveMemory(t *testing.T) {
 		}
 	}
 	join(t, addrs["chat"]).expect("login alice", "loginok")
+}
+
+// Go's TLS collects up to 256 KiB for a message of the handshake, far more than a connection's
+// share of the memory. The limit on that does not limit the chat's lines.
+//
+// Rules: P-74
+func TestLongHandshake(t *testing.T) {
+	opts := options()
+	opts.TLSListen, opts.Web = "127.0.0.1:0", "127.0.0.1:0"
+	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
+	_, addrs := start(t, opts)
+	long := &tls.Config{InsecureSkipVerify: true, NextProtos: slices.Repeat([]string{strings.Repeat("x", 200)}, 200)}
+	for _, service := range []string{"tls", "web"} {
+		if c, err := tls.Dial("tcp", addrs[service], long); err == nil {
+			c.Close()
+			t.Errorf("%s takes a hello of 40 KB", service)
+		}
+	}
+	usual := &tls.Config{InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}
+	secure, err := tls.Dial("tcp", addrs["tls"], usual)
+	if err != nil {
+		t.Fatal(err)
+	}
+	browser := &http.Client{Transport: &http.Transport{TLSClientConfig: usual}}
+	ws, _, err := websocket.Dial(t.Context(), "wss://"+addrs["web"]+"/ws", &websocket.DialOptions{HTTPClient: browser}) //nolint:bodyclose // the library does
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []net.Conn{secure, websocket.NetConn(t.Context(), ws, websocket.MessageText)} {
+		fmt.Fprint(c, strings.Repeat("x", 500_000)+"\nsync\n")
+		const want = "cmderr line too long\nmodeok\n"
+		if got, err := io.ReadAll(io.LimitReader(c, int64(len(want)))); string(got) != want {
+			t.Errorf("%T: got %q, %v", c, got, err)
+		}
+		c.Close()
+	}
 }

@@ -23,6 +23,10 @@ import (
 // memory twice: plain and encrypted.
 const maxRecord = 16 << 10
 
+// maxTLSRead is how many bytes TLS may read for its handshake, or for the next input: a record with
+// its encryption. Otherwise it collects handshake messages of up to 256 KiB, at any time (P-74).
+const maxTLSRead = maxRecord + 4<<10
+
 // handshakeTime limits a TLS handshake.
 const handshakeTime = 10 * time.Second
 
@@ -143,7 +147,7 @@ func (svc *service) take(nc net.Conn) {
 		svc.turnAway(nc, at, svc.full)
 		return
 	}
-	nc = s.patient(nc)
+	nc = svc.patient(nc)
 	if svc.secure != nil {
 		secure := tls.Server(nc, svc.secure)
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)
@@ -160,8 +164,12 @@ func (svc *service) take(nc net.Conn) {
 }
 
 // patient adds a write timeout to a connection that the loop does not poll.
-func (s *Server) patient(nc net.Conn) *wire.Patient {
-	return &wire.Patient{Conn: nc, Timeout: s.sessions.WriteTimeout}
+func (svc *service) patient(nc net.Conn) *wire.Patient {
+	p := &wire.Patient{Conn: nc, Timeout: svc.server.sessions.WriteTimeout}
+	if svc.secure != nil {
+		p.MaxRead = maxTLSRead
+	}
+	return p
 }
 
 // turnAway refuses a connection that the loop does not poll. Over TLS it sends no
@@ -169,7 +177,7 @@ func (s *Server) patient(nc net.Conn) *wire.Patient {
 func (svc *service) turnAway(nc net.Conn, at place, full string) {
 	s, remote := svc.server, remoteOf(nc)
 	if svc.secure == nil && at.part() && s.goWithConnection(func() {
-		s.loop.Serve(s.patient(nc), func(*loop.Conn) loop.Peer {
+		s.loop.Serve(svc.patient(nc), func(*loop.Conn) loop.Peer {
 			return s.refuse(svc, remote, at, full)
 		})
 	}) {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,6 +16,11 @@ import (
 type Patient struct {
 	net.Conn
 	Timeout time.Duration
+	// MaxRead is like a read deadline in bytes: reads fail after so many, until the caller sets
+	// the read deadline again. It limits what TLS collects within one call. 0 is no limit.
+	MaxRead int
+
+	read atomic.Int64 // bytes since the read deadline was set
 
 	mu    sync.Mutex // guards all below
 	limit time.Time  // the deadline that the caller set; zero is none
@@ -28,9 +34,25 @@ func (p *Patient) NetConn() net.Conn { return p.Conn }
 // no priorities. If hundreds of connections send requests or tiny frames without a pause, each could
 // otherwise run for 10 ms before the loop does. The whole chat would wait.
 func (p *Patient) Read(b []byte) (int, error) {
+	if p.MaxRead > 0 {
+		left := p.MaxRead - int(p.read.Load())
+		if left <= 0 {
+			return 0, errMaxRead
+		}
+		b = b[:min(len(b), left)]
+	}
 	n, err := p.Conn.Read(b)
+	p.read.Add(int64(n))
 	runtime.Gosched()
 	return n, err
+}
+
+var errMaxRead = errors.New("the peer sends a handshake or a request that is too long")
+
+// SetReadDeadline also allows another MaxRead bytes.
+func (p *Patient) SetReadDeadline(t time.Time) error {
+	p.read.Store(0)
+	return p.Conn.SetReadDeadline(t)
 }
 
 // attempts is how often a write tries again within its timeout. A kernel reports room
