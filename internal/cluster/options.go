@@ -39,6 +39,7 @@ type Options struct {
 	Retention   history.Retention // what the stream keeps
 	Storage     int               // bytes that the stream keeps at most; default [DefaultStorage]
 	Remember    int               // messages of it that the node has in memory; default [history.DefaultMemoryLines]
+	Memory      int               // bytes of these at most; default [history.DefaultMemoryBytes]
 	Credentials string            // file of NATS credentials; empty: none
 	CA          string            // PEM file of whom to trust for NATS over TLS; empty: the system's
 

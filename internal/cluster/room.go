@@ -57,7 +57,7 @@ func Open(ctx context.Context, opts Options) (*Room, error) {
 		pending: make(map[string]*pendingBlock),
 	}
 	r.self = identity{r.opts.Node, strconv.FormatInt(time.Now().UnixMicro(), 36)}
-	r.history = history.New(archive{r}, r.opts.Remember, r.opts.Log)
+	r.history = history.New(archive{r}, r.opts.Remember, r.opts.Memory, r.opts.Log)
 	living, stop := context.WithCancelCause(context.Background())
 	r.stop = func() { stop(errStopping) }
 	defer context.AfterFunc(ctx, r.stop)()

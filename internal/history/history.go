@@ -63,9 +63,10 @@ type History struct {
 	clock  clock
 }
 
-// New returns a History in front of an archive, with so many messages in memory.
-func New(archive Archive, lines int, log *slog.Logger) *History {
-	h := newHistory(Options{MemoryLines: lines, Log: log}.orDefaults())
+// New returns a History in front of an archive, with at most so many messages and bytes in memory.
+// 0 stands for the default.
+func New(archive Archive, lines, size int, log *slog.Logger) *History {
+	h := newHistory(Options{MemoryLines: lines, MemoryBytes: size, Log: log}.orDefaults())
 	h.archive = archive
 	return &h
 }

@@ -285,7 +285,7 @@ func (b *brittle) Lost(context.Context) int64                                   
 func TestFailureIsLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
 	archive, broken := new(brittle), errors.New("no connection")
-	h := history.New(archive, 10, slog.New(slog.NewTextHandler(&log, nil)))
+	h := history.New(archive, 10, 0, slog.New(slog.NewTextHandler(&log, nil)))
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
 	for i, step := range []struct {

@@ -147,3 +147,23 @@ func TestWhoWaitsForNATSMayLeave(t *testing.T) {
 		})
 	}
 }
+
+// Like a single server, a node has only a share of its memory limit for the newest messages. It
+// reads older ones from NATS.
+//
+// Rules: P-74
+func TestHistoryOfANodeWithLittleMemory(t *testing.T) {
+	nats, opts := runNATS(t), options()
+	opts.SpamRate, opts.MemoryLimit = 0, 32<<20
+	p := join(t, startNode(t, nats.ClientURL(), "test", "one", opts)["chat"])
+	p.expect("stamp", "modeok")
+	first := strings.Fields(p.ask("msg first"))[2]
+	for range 100 { // 4.8 MB after cleaning
+		p.ask("msg " + strings.Repeat("\xff", 16_000))
+	}
+	before, _ := nats.Varz(nil)
+	p.expect("history since "+first+" 10", "history 10")
+	if after, _ := nats.Varz(nil); after.OutBytes-before.OutBytes < 200_000 {
+		t.Error("the node has all messages in memory")
+	}
+}
