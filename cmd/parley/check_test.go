@@ -68,7 +68,7 @@ func TestFilesWithoutVerdict(t *testing.T) {
 		"no check or rule is called": {"check", "client", "--only", "nonsense", "--", "true", "{port}"},
 		"there is no flag --stepp":   {"check", "server", "--allow-remote", "--stepp", "3"},
 		"is not a whole number":      {"check", "sum-client", "--step", "three", "--", "true", "{port}"},
-		"one argument too many":      {"check", "sum-server", "127.0.0.1", "1301"},
+		"is not one address":         {"check", "sum-server", "127.0.0.1", "1301"},
 		"name the kind of program":   {"check", "127.0.0.1"},
 	} {
 		t.Run(says, func(t *testing.T) {
