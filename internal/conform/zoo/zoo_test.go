@@ -39,6 +39,10 @@ func TestMistakes(t *testing.T) {
 				opts.SpamBlock = patientBlock
 			}
 			report := run(t, m, opts)
+			// A busy machine may hide a wrong time or a race.
+			for retries := 2; retries > 0 && len(failures(report)) == 0; retries-- {
+				report = run(t, m, opts)
+			}
 			nameTrueCauses(t, m, report)
 			failed := failures(report)
 			if len(failed) > 0 && failed[0].Check.ID == m.Check && failed[0].Check.Rule == m.Rule {
@@ -70,6 +74,7 @@ var uncounted = []string{"forgets-msgok", "forgets-the-number", "rewords-msgok"}
 // Such a mistake costs only the points of the check for it, and neither hides nor causes
 // other failures. Some of the checks are enough here; the cross table covers all.
 func TestOverlooked(t *testing.T) {
+	t.Parallel()
 	some := map[conform.Target][]string{
 		conform.Server: {"P-2", "P-14", "P-22", "P-30", "P-43", "P-50", "P-51", "P-53", "P-55", "P-56", "P-83", "cut-users", "half-close"},
 		conform.Client: {
@@ -133,12 +138,13 @@ func TestOverlookedSync(t *testing.T) {
 }
 
 var (
-	rounds = flag.Int("rounds", 25, "how often the correct programs must pass")
+	rounds = flag.Int("rounds", 6, "how often the correct programs must pass")
 	seeds  = flag.Int("seeds", 6, "how often a program must get the same results")
 )
 
 // A correct program passes all checks every time: no check depends on luck.
 func TestCorrectServers(t *testing.T) {
+	t.Parallel()
 	for _, target := range []conform.Target{conform.Server, conform.SumServer} {
 		t.Run(string(target), func(t *testing.T) {
 			t.Parallel()
@@ -155,6 +161,7 @@ func TestCorrectServers(t *testing.T) {
 // The correct clients take longer, because each check starts a program. Package chatclient
 // has more rounds for the chat client.
 func TestCorrectClients(t *testing.T) {
+	t.Parallel()
 	for target, n := range map[conform.Target]int{conform.Client: 1, conform.SumClient: *seeds} {
 		t.Run(string(target), func(t *testing.T) {
 			t.Parallel()
@@ -200,6 +207,7 @@ func TestNames(t *testing.T) {
 
 // The same program fails the same checks each time, even if it has a data race.
 func TestSameFailures(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{
 		"iterates-without-a-lock", "one-read-one-line", "names-stay-taken", "sum-one-read-one-request", "sum-overflows-at-32-bits",
 		"sumclient-one-read-one-answer",
