@@ -19,7 +19,7 @@ type messages func(func(history.Message) error) error
 func newHistory(w world) *cobra.Command {
 	return family(&cobra.Command{
 		Use:   "history",
-		Short: "Export, search and erase stored messages",
+		Short: "Export, search, erase and back up stored messages",
 		Long: `history works on the file of parley serve --history, also while the server runs. The
 file contains only public messages.`,
 		Example: "  parley history search chat.db deadline",
@@ -42,7 +42,7 @@ file contains only public messages.`,
 				return history.Search(args[0], strings.Join(args[1:], " "), show)
 			}
 		}),
-		newHistoryErase(w))
+		newHistoryErase(w), newHistoryBackup(w), newHistoryRestore(w))
 }
 
 // newHistoryQuery completes a command that prints messages.

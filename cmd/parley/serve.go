@@ -117,6 +117,8 @@ func (f *serveFlags) history(flags *pflag.FlagSet) {
 	o := &f.opts
 	flags.StringVar(&o.History, "history", "", "SQLite `file` for public messages (default only the newest, in memory)")
 	flags.StringVar(&o.HistoryRetention, "history-retention", "", "`age` or number of messages to retain, such as 30d (default all)")
+	flags.StringVar(&o.HistoryBackup, "history-backup", "", "`file` for a regular, checked copy of the history")
+	flags.DurationVar(&o.HistoryBackupEvery, "history-backup-every", o.HistoryBackupEvery, "time between two backups")
 }
 
 func (f *serveFlags) cluster(flags *pflag.FlagSet) {

@@ -20,6 +20,9 @@ groups:
       - alert: ParleyStoresNothing # the disk is full, or another program locks the history file
         expr: parley_history_failing > 0 or rate(parley_history_refused_total[5m]) > 0
         for: 1m
+      - alert: ParleyBackupIsOld # set history-backup; if it is set, the log says why backups fail
+        expr: time() - parley_history_backup_timestamp_seconds > 26 * 3600
+        for: 30m
       - alert: ParleyNodeIsPartitioned # this node's users are alone, or get messages late
         expr: parley_cluster_partitioned > 0 or parley_cluster_lag_blocks > 1000
         for: 1m

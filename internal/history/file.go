@@ -25,8 +25,9 @@ const (
 )
 
 var (
-	errForeign = errors.New("it is a database, but not one of parley's")
-	errHangs   = errors.New("the disk does not answer")
+	errForeign   = errors.New("it is a database, but not one of parley's")
+	errDirectory = errors.New("it is a directory")
+	errHangs     = errors.New("the disk does not answer")
 )
 
 const (
@@ -64,7 +65,7 @@ func openFile(name string, mayCreate bool) (*file, error) {
 	case err != nil && !mayCreate:
 		return nil, err
 	case err == nil && info.IsDir():
-		return nil, errors.New("it is a directory")
+		return nil, errDirectory
 	case err == nil && info.Size() == 0 && !mayCreate:
 		return nil, errForeign
 	}
@@ -88,27 +89,38 @@ func openFile(name string, mayCreate bool) (*file, error) {
 // dsn names a file as the driver wants it. WAL lets others read while one writes. With
 // synchronous=NORMAL a commit does not wait for the disk; see sync.
 func dsn(name, more string) string {
-	u := url.URL{Scheme: "file", Opaque: url.PathEscape(name)}
 	return fmt.Sprintf("%s?_pragma=busy_timeout(%d)&_pragma=journal_size_limit(%d)&_pragma=synchronous(NORMAL)&_pragma=secure_delete(ON)&%s",
-		&u, startTime.Milliseconds(), logLimit/2, more)
+		uri(name), startTime.Milliseconds(), logLimit/2, more)
+}
+
+func uri(name string) string { return "file:" + url.PathEscape(name) }
+
+// identify returns an error unless a database is empty, or one that this program can use.
+func identify(db *sql.DB) (isNew bool, err error) {
+	var id, found, tables int
+	row := db.QueryRow("SELECT (SELECT application_id FROM pragma_application_id), " +
+		"(SELECT user_version FROM pragma_user_version), (SELECT count(*) FROM sqlite_schema)")
+	if err := row.Scan(&id, &found, &tables); err != nil {
+		return false, err
+	}
+	isNew = tables == 0 && id == 0
+	switch {
+	case !isNew && id != applicationID:
+		return false, errForeign
+	case found > version:
+		return false, errors.New("it was made by a newer parley, use that one")
+	}
+	return isNew, nil
 }
 
 // prepare creates the tables of an empty file, or checks that they are ours.
 func (f *file) prepare() error {
-	var id, found, tables int
-	row := f.write.QueryRow("SELECT (SELECT application_id FROM pragma_application_id), " +
-		"(SELECT user_version FROM pragma_user_version), (SELECT count(*) FROM sqlite_schema)")
-	if err := row.Scan(&id, &found, &tables); err != nil {
+	isNew, err := identify(f.write)
+	if err != nil {
 		return err
 	}
-	isNew := tables == 0 && id == 0
-	switch {
-	case !isNew && id != applicationID:
-		return errForeign
-	case found > version:
-		return errors.New("it was made by a newer parley, use that one")
-	}
-	if _, err := f.write.Exec("PRAGMA journal_mode = WAL"); err != nil {
+	// A backup comes without a log, and only the next query creates one.
+	if _, err := f.write.Exec("PRAGMA journal_mode = WAL; PRAGMA user_version"); err != nil {
 		return err
 	}
 	if isNew {
@@ -119,7 +131,6 @@ func (f *file) prepare() error {
 	if _, err := f.write.Exec("PRAGMA busy_timeout = 0"); err != nil { // see transact
 		return err
 	}
-	var err error
 	f.log, err = os.Open(f.name + "-wal")
 	return err
 }
@@ -204,10 +215,11 @@ func (f *file) try(do func(*sql.Tx) error) error {
 // isLocked reports whether SQLite could not lock the file, or the disk hangs.
 func isLocked(err error) bool { return hasCode(err, busy) || errors.Is(err, errHangs) }
 
-// Codes of SQLite's errors: SQLITE_BUSY and SQLITE_IOERR.
+// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR and SQLITE_CANTOPEN.
 const (
-	busy    = 5
-	ioError = 10
+	busy       = 5
+	ioError    = 10
+	cannotOpen = 14
 )
 
 // hasCode reports whether err is an error of SQLite with this code. The bits above it say more.

@@ -68,7 +68,7 @@ func inUseElsewhere(name string) bool {
 	if err != nil || lockByName {
 		return false
 	}
-	if _, err := os.Stat(name + "-wal"); err == nil {
+	if hasLog(name) {
 		return false // a server's log is next to the name that it uses
 	}
 	l, err := newLock(name)

@@ -23,6 +23,9 @@ type Options struct {
 	Log         *slog.Logger
 	Now         func() time.Time // default [time.Now]
 
+	Backup      string        // a file for regular copies of File, see [Backup]; empty: none
+	BackupEvery time.Duration // the time between two of them
+
 	// Committed, if not nil, is called for each group of messages, in the order of the
 	// IDs. It gets the newest ID, whether the group is on disk, and how long that took.
 	// Messages that [Log.Append] refused do not count.
@@ -61,10 +64,12 @@ type Log struct {
 	size    atomic.Int64  // of the file, the last time that somebody looked
 	changes atomic.Uint32 // that its header counted then
 
+	backedUp atomic.Int64 // see [Log.BackedUp]
+
 	wake    chan struct{}   // something is queued; one is enough
 	life    context.Context //nolint:containedctx // it is the life of the goroutines below
 	stop    context.CancelFunc
-	running sync.WaitGroup // the writer and the one that tends SQLite's log
+	running sync.WaitGroup // the writer, backups, and the one that tends SQLite's log
 
 	// The lock of History guards what follows.
 	queue    []*batch      // batches that wait for the disk
@@ -104,6 +109,9 @@ func Open(opts Options) (*Log, error) {
 	}
 	l.running.Go(l.run)
 	l.running.Go(l.tend)
+	if opts.Backup != "" {
+		l.running.Go(l.backUp)
+	}
 	return l, nil
 }
 

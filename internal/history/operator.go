@@ -5,15 +5,13 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"time"
 
 	"parley/proto"
 )
 
 // Export calls each for every message of a file, oldest first, until that fails. A server
-// may use the file meanwhile.
+// may use the file meanwhile. The permission to read is enough, also for [Search] and [Backup].
 func Export(name string, each func(Message) error) error {
 	return reading(name, func(f *file) error {
 		for last := int64(0); ; {
@@ -48,9 +46,8 @@ func Search(name, words string, each func(Message) error) error {
 // hardly wait.
 func Erase(name, sender string) (removed int64, err error) {
 	base, _ := realName(name)
-	_, err = os.Stat(base + "-wal")
-	alone := errors.Is(err, fs.ErrNotExist) // no server uses it
-	err = reading(name, func(f *file) error {
+	alone := !hasLog(base)
+	err = changing(name, func(f *file) error {
 		err := f.gently(func(tx *sql.Tx) (more bool, err error) {
 			erased, err := eraseSome(tx, sender)
 			removed += erased
@@ -153,17 +150,30 @@ func (f *file) scrub() error {
 	}
 }
 
-// reading opens a file that exists, for an operator.
 func reading(name string, do func(*file) error) error {
+	return operating(name, func() error { return readOnly(name, do) })
+}
+
+func changing(name string, do func(*file) error) error {
+	return operating(name, func() error { return readWrite(name, do) })
+}
+
+// operating does an operator's work on a file, and names the file in errors.
+func operating(name string, work func() error) error {
 	if inUseElsewhere(name) {
 		return fmt.Errorf("history file %s: a server uses this file by another name: use that one", name)
 	}
-	f, err := openFile(name, false)
-	if err == nil {
-		err = errors.Join(do(f), f.close())
-	}
-	if err != nil {
+	if err := work(); err != nil {
 		return fmt.Errorf("history file %s: %w", name, err)
 	}
 	return nil
+}
+
+// readWrite opens a file that exists.
+func readWrite(name string, do func(*file) error) error {
+	f, err := openFile(name, false)
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(f), f.close())
 }

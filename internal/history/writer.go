@@ -91,12 +91,14 @@ func (l *Log) retry() {
 	l.note(err)
 }
 
+const lostUpTo = "UPDATE state SET newest = max(newest, ?1), lost = max(lost, ?1)"
+
 // storeGap records in the file up to where messages are missing.
 func (l *Log) storeGap() error {
 	l.mu.Lock()
 	unkept := l.unkept
 	l.mu.Unlock()
-	return l.file.change("UPDATE state SET newest = max(newest, ?1), lost = max(lost, ?1)", unkept)
+	return l.file.change(lostUpTo, unkept)
 }
 
 // commit stores all that is queued, a group at a time.

@@ -128,6 +128,8 @@ func (s *Server) registerHistory(r registry) {
 		func() uint64 { return disk().Refused })
 	r.gauge("parley_history_waiting", "Public messages that wait for the disk.", func() int { return disk().Waiting })
 	r.gauge("parley_history_failing", "1 while messages cannot be written, otherwise 0.", func() int { return oneIf(disk().Err != nil) })
+	r.gauge("parley_history_backup_timestamp_seconds", "Time of the newest --history-backup, in seconds since 1970; 0 without one.",
+		func() int { return int(s.history.BackedUp()) })
 	r.MustRegister(s.commits)
 }
 

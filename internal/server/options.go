@@ -44,6 +44,9 @@ type Options struct {
 	History          string // SQLite file for public messages; empty: only the newest are stored, in memory (section X)
 	HistoryRetention string // how long or how many messages the file stores: 30d, 1000000; empty: all
 
+	HistoryBackup      string        // file for regular copies of History; empty: none
+	HistoryBackupEvery time.Duration // the time between two of them
+
 	// Cluster connects this server with others; without URLs it is a single server. Its
 	// Log is that of the server.
 	Cluster cluster.Options
@@ -83,6 +86,8 @@ func Defaults() Options {
 			Jokes:      ParseJokes(jokes),
 		},
 		PeerTimeout: 20 * time.Second,
+
+		HistoryBackupEvery: 24 * time.Hour,
 	}
 }
 
@@ -118,12 +123,16 @@ func (o *Options) Validate() error {
 		within("spam-block", o.SpamBlock, time.Millisecond, maxDuration),
 		within("idle-timeout", o.IdleTimeout, time.Millisecond, maxDuration),
 		within("write-timeout", o.WriteTimeout, time.Millisecond, maxDuration),
+		within("history-backup-every", o.HistoryBackupEvery, time.Second, maxDuration),
 		// A kernel counts keep-alive probes in seconds, up to nine hours.
 		within("peer-timeout", o.PeerTimeout, 2*time.Second, time.Hour),
 	} {
 		if err != nil {
 			return err
 		}
+	}
+	if o.HistoryBackup != "" && o.History == "" {
+		return &OptionError{"history-backup", "has no effect without --history"}
 	}
 	if _, err := history.ParseRetention(o.HistoryRetention); err != nil {
 		return &OptionError{"history-retention", err.Error()}

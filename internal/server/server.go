@@ -156,6 +156,7 @@ func (s *Server) openRoom(opts Options) (err error) {
 	err = s.takeOver(func() (err error) {
 		s.history, err = history.Open(history.Options{
 			File: opts.History, Retention: retention, Log: s.log,
+			Backup: opts.HistoryBackup, BackupEvery: opts.HistoryBackupEvery,
 			MemoryBytes: historyMemory(opts.MemoryLimit, history.DefaultMemoryBytes),
 			Committed: func(upTo int64, kept bool, took time.Duration) {
 				if kept {

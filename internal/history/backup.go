@@ -1,0 +1,181 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// Old is added to the name of a file that [Backup] or [Restore] replaces. One mistake then
+// destroys nothing, such as a backup of a history that has just been lost.
+const Old = ".old"
+
+// backupRetry is the longest pause after a failed backup.
+const backupRetry = 10 * time.Minute
+
+// Backup copies a history file as it is at one moment, and returns the number of its messages.
+// A server may write meanwhile. The copy gets the name to only when it is checked and on disk.
+func Backup(ctx context.Context, name, to string) (messages int64, err error) {
+	err = operating(name, func() (err error) {
+		messages, err = backup(ctx, name, to)
+		return err
+	})
+	return messages, err
+}
+
+func backup(ctx context.Context, name, to string) (messages int64, err error) {
+	if isPartOf(name, to) || isPartOf(name, to+Old) || hasLog(to) {
+		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
+	}
+	return replace(ctx, to, name, func(string) error { return nil })
+}
+
+// Restore replaces a history file by the contents of a backup, and returns the number of
+// messages. The file may be missing or damaged, but no server may use it ([ErrInUse]). It keeps
+// its owner and mode. Clients learn that messages from before now may be missing.
+func Restore(ctx context.Context, name, from string, now time.Time) (messages int64, err error) {
+	_, missing := os.Stat(name)
+	l, err := newLock(name)
+	if errors.Is(err, ErrInUse) {
+		err = fmt.Errorf("%w: stop the server first", err)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("history file %s: %w", name, err)
+	}
+	defer l.release()
+	owner := l.name
+	if missing != nil {
+		owner = filepath.Dir(l.name)
+	}
+	messages, err = replace(ctx, l.name, from, func(draft string) error {
+		err := readWrite(draft, func(f *file) error { return f.change(lostUpTo, now.UnixMicro()) })
+		return errors.Join(err, os.Chmod(draft, l.held.Mode()), ownLike(draft, owner))
+	})
+	if err == nil {
+		return messages, nil
+	}
+	if missing != nil {
+		_ = os.Remove(l.name) // the lock has created it
+	}
+	return 0, fmt.Errorf("cannot restore %s: %w", from, err)
+}
+
+// replace puts a copy of the history file from in the place of name. finish may change the
+// copy before that.
+func replace(ctx context.Context, name, from string, finish func(draft string) error) (messages int64, err error) {
+	old, missing := os.Stat(name)
+	if missing == nil && !old.Mode().IsRegular() {
+		return 0, fmt.Errorf("%s is not a regular file: give the name of a file", name)
+	}
+	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".unfinished-*")
+	if err != nil {
+		return 0, err
+	}
+	defer os.Remove(draft.Name()) // fails if the file has been renamed
+	if messages, err = copyChecked(ctx, draft.Name(), from); err == nil {
+		err = errors.Join(finish(draft.Name()), draft.Sync())
+	}
+	if err := errors.Join(err, draft.Close()); err != nil {
+		return 0, err
+	}
+	if missing == nil {
+		if err := setAside(name); err != nil {
+			return 0, err
+		}
+	}
+	if err := os.Rename(draft.Name(), name); err != nil {
+		return 0, err
+	}
+	return messages, syncFolder(filepath.Dir(name))
+}
+
+// copyChecked copies a history file into an empty file, and checks all of the copy.
+func copyChecked(ctx context.Context, to, from string) (messages int64, err error) {
+	err = readOnly(from, func(f *file) error {
+		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to))
+		return err
+	})
+	if err != nil {
+		return 0, err
+	}
+	var found string
+	err = readOnly(to, func(f *file) error {
+		const check = "SELECT integrity_check, (SELECT count(*) FROM message) FROM pragma_integrity_check"
+		return f.read.QueryRowContext(ctx, check).Scan(&found, &messages)
+	})
+	if err == nil && found != "ok" {
+		err = fmt.Errorf("it is damaged: %s", found)
+	}
+	return messages, err
+}
+
+// parts are the endings of SQLite's names for the files of one database.
+var parts = []string{"", "-wal", "-shm"}
+
+// setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
+// to any file of the name.
+func setAside(name string) error {
+	for _, part := range parts {
+		err := os.Rename(name+part, name+Old+part)
+		if errors.Is(err, fs.ErrNotExist) {
+			err = os.Remove(name + Old + part)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// isPartOf reports whether other is one of the files of a database.
+func isPartOf(name, other string) bool {
+	info, _ := os.Stat(other) // a missing file is the same as none
+	for _, part := range parts {
+		if ours, err := os.Stat(name + part); err == nil && os.SameFile(ours, info) {
+			return true
+		}
+	}
+	return false
+}
+
+// BackedUp returns the time of the newest backup in seconds since 1970, or 0 if there is none.
+func (l *Log) BackedUp() int64 { return l.backedUp.Load() }
+
+// backUp writes a backup whenever one is due. At first it goes by the time of the existing
+// one, so restarts neither delay backups nor add any.
+func (l *Log) backUp() {
+	var pause time.Duration
+	if info, err := os.Stat(l.opts.Backup); err == nil && info.Mode().IsRegular() && !isPartOf(l.lock.name, l.opts.Backup) {
+		pause = l.opts.BackupEvery - max(time.Since(info.ModTime()), 0)
+		l.backedUp.Store(info.ModTime().Unix())
+	}
+	for {
+		select {
+		case <-time.After(pause):
+		case <-l.life.Done():
+			return
+		}
+		pause = l.opts.BackupEvery
+		if err := l.backUpNow(); err != nil && l.life.Err() == nil {
+			pause = min(pause, backupRetry)
+			l.log.Error("could not back up the history", "file", l.opts.Backup, "error", err, "retry_in", pause)
+		}
+	}
+}
+
+func (l *Log) backUpNow() error {
+	began := time.Now()
+	if err := errors.Join(l.present(), l.file.awaitDisk(closeTime)); err != nil {
+		return err
+	}
+	messages, err := backup(l.life, l.lock.name, l.opts.Backup)
+	if err == nil {
+		l.backedUp.Store(began.Unix())
+		l.log.Info("backed up the history", "file", l.opts.Backup, "messages", messages, "seconds", time.Since(began).Seconds())
+	}
+	return err
+}

@@ -1,0 +1,183 @@
+package history_test
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/history"
+	"parley/proto"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func exported(t *testing.T, file string) (all []said) {
+	t.Helper()
+	must(t, history.Export(file, func(m history.Message) error {
+		all = append(all, said{m.Stamp.ID, string(m.Append(nil))})
+		return nil
+	}))
+	return all
+}
+
+// stored returns a closed history file with these messages.
+func stored(t *testing.T, texts ...string) (file string) {
+	t.Helper()
+	file = newFile(t)
+	m := open(t, history.Options{File: file})
+	m.say(texts...)
+	m.h.Close(t.Context())
+	return file
+}
+
+// A backup has all messages up to some moment, and the server stores everything meanwhile.
+// After a restore, clients learn that later messages are missing.
+//
+// Rules: X-7
+func TestBackUpWreckRestore(t *testing.T) {
+	file, backup := newFile(t), filepath.Join(t.TempDir(), "a copy?.db")
+	m := open(t, history.Options{File: file})
+	m.say(slices.Repeat([]string{"before"}, 2000)...).Stored()
+	done := make(chan error, 1)
+	go func() {
+		_, err := history.Backup(t.Context(), file, backup)
+		done <- err
+	}()
+	for len(done) == 0 {
+		if !m.say("meanwhile").Stored() {
+			t.Error("a message was not stored during the backup")
+		}
+	}
+	must(t, <-done)
+	m.say("after").Stored()
+	if _, err := history.Restore(t.Context(), file, backup, m.now); !errors.Is(err, history.ErrInUse) {
+		t.Fatalf("restore while the server runs: %v", err)
+	}
+	log, err := os.ReadFile(file + "-wal")
+	must(t, err)
+	m.h.Close(t.Context())
+	must(t, errors.Join(os.WriteFile(file, []byte("wrecked"), 0o600), os.WriteFile(file+"-wal", log, 0o600)))
+
+	n, err := history.Restore(t.Context(), file, backup, noon.Add(time.Hour))
+	must(t, err)
+	if got := exported(t, file); n < 2000 || !slices.Equal(got, m.all[:n]) {
+		t.Fatalf("restored %d of %d messages, and the file has %d", n, len(m.all), len(got))
+	}
+	if old, _ := os.ReadFile(file + history.Old); string(old) != "wrecked" {
+		t.Errorf("the replaced file is now %.20q", old)
+	}
+	again := open(t, history.Options{File: file})
+	if !again.say("restored").Stored() {
+		t.Error("the restored file stores nothing")
+	}
+	if head, _ := again.page(proto.Page{Range: proto.Since, ID: m.all[n-1].id, N: 10}); !strings.Contains(head, "gap") {
+		t.Errorf("after the last message of the backup: %q, want a gap", head)
+	}
+}
+
+// A server can use a backup as it is.
+func TestBackupIsAHistoryFile(t *testing.T) {
+	backup := newFile(t)
+	_, err := history.Backup(t.Context(), stored(t, "one"), backup)
+	must(t, err)
+	if all := readAll(t, open(t, history.Options{File: backup})); len(all) != 1 {
+		t.Errorf("the server has %v", all)
+	}
+}
+
+func TestFailuresReplaceNothing(t *testing.T) {
+	good, damaged, busy := stored(t, "one", "two"), stored(t, "three"), newFile(t)
+	edit(t, damaged, "DELETE FROM word_data WHERE id > 10") // only the check of the copy finds this
+	open(t, history.Options{File: busy})
+	for _, test := range []struct{ file, to, says string }{
+		{damaged, good, "damaged"},
+		{good, good, "in use"},
+		{good, busy, "in use"},
+		{busy, busy + "-wal", "in use"},
+		{busy, filepath.Dir(good), "not a regular file"},
+	} {
+		if _, err := history.Backup(t.Context(), test.file, test.to); err == nil || !strings.Contains(err.Error(), test.says) {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+	missing := newFile(t)
+	for _, file := range []string{good, missing} {
+		if _, err := history.Restore(t.Context(), file, damaged, noon); err == nil {
+			t.Error("restored a damaged backup")
+		}
+	}
+	if _, err := os.Stat(missing); err == nil {
+		t.Error("a failed restore has created a file")
+	}
+	if left, _ := filepath.Glob(good + ".*"); len(left) > 0 || len(exported(t, good)) != 2 {
+		t.Errorf("the file has %v, and next to it are %v", exported(t, good), left)
+	}
+}
+
+// firstLines is a log that drops lines while nobody reads.
+type firstLines chan string
+
+func (l firstLines) Write(line []byte) (int, error) {
+	select {
+	case l <- string(line):
+	default:
+	}
+	return len(line), nil
+}
+
+func (l firstLines) await(t *testing.T, text string) {
+	t.Helper()
+	for late := time.After(time.Minute); ; {
+		select {
+		case line := <-l:
+			if strings.Contains(line, text) {
+				return
+			}
+		case <-late:
+			t.Fatalf("the log never says %q", text)
+		}
+	}
+}
+
+func TestBackupTimer(t *testing.T) {
+	log, folder := make(firstLines, 10), filepath.Join(t.TempDir(), "later")
+	opts := history.Options{
+		File: stored(t, "one"), Backup: filepath.Join(folder, "backup.db"), BackupEvery: 20 * time.Millisecond,
+		Log: slog.New(slog.NewTextHandler(log, nil)),
+	}
+	m := open(t, opts)
+	if log.await(t, "could not back up"); m.h.BackedUp() != 0 {
+		t.Error("a failed backup counts")
+	}
+	must(t, os.Mkdir(folder, 0o700))
+	log.await(t, "messages=1")
+	m.say("two")
+	log.await(t, "messages=2")
+	m.h.Close(t.Context())
+	if got := exported(t, opts.Backup); len(got) != 2 || m.h.BackedUp() == 0 {
+		t.Errorf("the backup of %d has %v", m.h.BackedUp(), got)
+	}
+
+	// After a restart, the age of the backup decides.
+	then := time.Now().Add(-time.Hour)
+	must(t, os.Chtimes(opts.Backup, then, then))
+	opts.BackupEvery = 2 * time.Hour
+	m = open(t, opts)
+	m.say("three").Stored()
+	if m.h.Close(t.Context()); m.h.BackedUp() != then.Unix() {
+		t.Errorf("the backup is of %d, want %d", m.h.BackedUp(), then.Unix())
+	}
+	opts.BackupEvery = time.Hour
+	open(t, opts)
+	log.await(t, "messages=3")
+}

@@ -1,0 +1,7 @@
+package history
+
+// ownLike does nothing: a file inherits the permissions of its folder.
+func ownLike(_, _ string) error { return nil }
+
+// syncFolder does nothing: Go cannot flush a folder on Windows.
+func syncFolder(string) error { return nil }

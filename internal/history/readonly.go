@@ -1,0 +1,59 @@
+package history
+
+import (
+	"database/sql"
+	"errors"
+	"io/fs"
+	"os"
+)
+
+// readOnly opens a file without changing it or its folder, so the permission to read is
+// enough. A server may use the file meanwhile. do may use only the connection for reading.
+func readOnly(name string, do func(*file) error) error {
+	name, err := realName(name)
+	if err != nil {
+		return err
+	}
+	before, err := os.Stat(name)
+	if err != nil {
+		return err
+	}
+	if before.IsDir() {
+		return errDirectory
+	}
+	if hasLog(name) {
+		return readWith(name, "mode=ro", do)
+	}
+	// SQLite would create its log even to read, and the server might not be allowed to use that
+	// one. It leaves an immutable file alone, but does not lock it either.
+	err = readWith(name, "mode=ro&immutable=1", do)
+	if after, gone := os.Stat(name); gone == nil && !after.ModTime().Equal(before.ModTime()) {
+		return errors.New("another program began to change it meanwhile: try again")
+	}
+	return err
+}
+
+// readWith opens a history file with these options of SQLite.
+func readWith(name, options string, do func(*file) error) error {
+	db, err := sql.Open("sqlite", dsn(name, options))
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	switch isNew, err := identify(db); {
+	case hasCode(err, cannotOpen):
+		return errors.New("cannot open it: you need permission to read it, and its -wal and -shm files if there are any")
+	case err != nil:
+		return err
+	case isNew:
+		return errForeign
+	}
+	return do(&file{name: name, read: db})
+}
+
+// hasLog reports whether SQLite's log of changes is next to a file. Then a program uses the
+// file, or has crashed.
+func hasLog(name string) bool {
+	_, err := os.Stat(name + "-wal")
+	return !errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,74 @@
+package history_test
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"parley/internal/history"
+)
+
+const nobody = 65534
+
+// Somebody who can write neither the files nor their folder can export and search, with and
+// without a server.
+func TestPermissionToReadIsEnough(t *testing.T) {
+	const variable = "HISTORY_TEST_READ"
+	if file := os.Getenv(variable); file != "" {
+		if os.Geteuid() == 0 {
+			must(t, syscall.Setuid(nobody))
+		}
+		found := 0
+		must(t, history.Search(file, "two", func(history.Message) error { found++; return nil }))
+		if all := exported(t, file); len(all) != 2 || found != 1 {
+			t.Errorf("found %d in %v", found, all)
+		}
+		return
+	}
+	running := newFile(t)
+	open(t, history.Options{File: running}).say("one", "two").Stored()
+	for name, file := range map[string]string{"running": running, "stopped": stored(t, "one", "two")} {
+		folder := filepath.Dir(file)
+		parts, _ := filepath.Glob(file + "*")
+		for _, part := range parts {
+			must(t, os.Chmod(part, 0o444))
+		}
+		must(t, errors.Join(os.Chmod(folder, 0o555), os.Chmod(filepath.Dir(folder), 0o755)))
+		reader := exec.Command(os.Args[0], "-test.run", t.Name())
+		reader.Env = append(os.Environ(), variable+"="+file)
+		if out, err := reader.CombinedOutput(); err != nil {
+			t.Errorf("%s: %v\n%s", name, err, out)
+		}
+		must(t, os.Chmod(folder, 0o700))
+	}
+}
+
+// Nothing locks the file of a stopped server, so a reader has to notice a change.
+func TestChangedWhileReading(t *testing.T) {
+	file := stored(t, "one")
+	must(t, os.Chtimes(file, noon, noon))
+	err := history.Export(file, func(history.Message) error {
+		edit(t, file, "DELETE FROM message")
+		return nil
+	})
+	if err == nil {
+		t.Error("the export has not noticed")
+	}
+}
+
+func TestRestoreKeepsOwnerAndMode(t *testing.T) {
+	file, owner := stored(t, "one"), os.Geteuid()
+	if owner == 0 {
+		owner = nobody
+	}
+	must(t, errors.Join(os.Chown(file, owner, -1), os.Chmod(file, 0o640)))
+	_, err := history.Restore(t.Context(), file, stored(t, "two"), noon)
+	var info syscall.Stat_t
+	must(t, errors.Join(err, syscall.Stat(file, &info)))
+	if int(info.Uid) != owner || info.Mode&0o777 != 0o640 {
+		t.Errorf("owner %d and mode %o", info.Uid, info.Mode)
+	}
+}
