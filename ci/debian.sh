@@ -29,6 +29,8 @@ need luac5.4 lua5.4          # newer versions of Wireshark have this Lua
 need node nodejs            # checks the page
 need npm npm                # installs the checks
 need chromium chromium      # shows the page
+need openssl openssl        # creates certificates
+need pebble pebble          # issues certificates by ACME
 need ip iproute2            # partitions clusters
 need bwrap bubblewrap       # protects the machine from submissions
 need python3 python3        # runs the submissions of a page

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ type server struct {
 	flags       []string
 	cmd         *exec.Cmd
 	out         *bufio.Reader
+	log         output
 	chat, pages string // addresses
 }
 
@@ -50,7 +52,7 @@ func (s *server) start() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.cmd.Stderr = os.Stderr
+	s.cmd.Stderr = io.MultiWriter(os.Stderr, &s.log)
 	if err := s.cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}

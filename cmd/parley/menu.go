@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -43,7 +44,7 @@ number. The default server is the one on this machine.`,
 	cmd.Flags().BoolVar(&opts.Trace, "trace", false, "show every line sent and received")
 	cmd.Flags().DurationVar(&opts.Timeout, "timeout", menu.DefaultTimeout, "time to wait for an answer")
 	cmd.Flags().BoolVar(&secure, "tls", false, "connect over TLS")
-	cmd.Flags().StringVar(&ca, "tls-ca", "", "PEM `file` with the only certificates to trust; implies --tls")
+	cmd.Flags().StringVar(&ca, "tls-ca", "", "trust only this PEM `file` or sha256:FINGERPRINT; implies --tls")
 	return cmd
 }
 
@@ -57,6 +58,9 @@ func clientTLS(secure bool, ca string) (*tls.Config, error) {
 			return nil, nil //nolint:nilnil // nil is a valid value
 		}
 		return &tls.Config{MinVersion: tls.VersionTLS12}, nil
+	}
+	if digits, ok := strings.CutPrefix(ca, fingerprintPrefix); ok {
+		return pinnedTLS(digits)
 	}
 	text, err := os.ReadFile(ca)
 	if err != nil {

@@ -90,6 +90,10 @@ func (f *serveFlags) addresses(flags *pflag.FlagSet) {
 	flags.StringVar(&o.TLSListen, "tls-listen", o.TLSListen, "`address` of the chat over TLS, or off")
 	flags.StringVar(&o.TLSCert, "tls-cert", "", "PEM `file` with the certificate for TLS and HTTPS")
 	flags.StringVar(&o.TLSKey, "tls-key", "", "PEM `file` with the key of the certificate")
+	flags.BoolVar(&o.TLSSelf, "tls-self", false, "create a self-signed certificate, and print its fingerprint")
+	flags.StringVar(&o.ACME.Host, "acme", "", "get a certificate for this `host`; accepts the authority's terms")
+	flags.StringVar(&o.ACME.Cache, "acme-cache", "", "`folder` for the keys and the certificate of --acme")
+	flags.StringVar(&o.ACME.Directory, "acme-directory", "", "`URL` of the authority for --acme (default Let's Encrypt)")
 }
 
 func (f *serveFlags) clientLimits(flags *pflag.FlagSet) {
@@ -165,6 +169,9 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	if err := announce(srv.Addrs(), boardPath, f.addrFile, w.out); err != nil {
 		srv.Close()
 		return err
+	}
+	if f.opts.TLSSelf {
+		_, _ = io.WriteString(w.out, selfSignedAdvice(srv.Certificate()))
 	}
 	srv.Start()
 	<-ctx.Done()

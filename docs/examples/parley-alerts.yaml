@@ -29,5 +29,5 @@ groups:
       - alert: ParleyNodeIsMissing # for a cluster of three nodes; the number is that of the others
         expr: parley_cluster_other_nodes < 2
         for: 1m
-      - alert: ParleyCertificateExpires # replace the files; the server loads them by itself
+      - alert: ParleyCertificateExpires # replace the files; with acme, check that port 443 is reachable
         expr: (parley_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400

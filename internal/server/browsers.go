@@ -40,8 +40,8 @@ func (s *Server) browsers(opts Options) *service {
 
 // origins returns the hosts under whose names we are known.
 func origins(opts Options) (own []web.Origin) {
-	for _, text := range opts.WebOrigins {
-		if o, err := web.ParseOrigin(text); err == nil { // they are validated
+	for _, text := range append([]string{opts.ACME.Host}, opts.WebOrigins...) {
+		if o, err := web.ParseOrigin(text); err == nil { // they are validated, but the first may be empty
 			own = append(own, o)
 		}
 	}

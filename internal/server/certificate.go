@@ -3,6 +3,7 @@ package server
 import (
 	"crypto"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -15,11 +16,12 @@ import (
 // lookAgain is the time between two checks of a certificate's files.
 const lookAgain = 2 * time.Second
 
-// certificate is a certificate with its key, in two files that may be replaced while
+// certificate is a certificate with its key. Its files or its authority may replace it while
 // the server runs. New connections use the new one; existing connections are not
 // affected.
 type certificate struct {
-	certFile, keyFile string
+	certFile, keyFile string                     // empty if it has another source
+	follow            func(stop <-chan struct{}) // replaces current whenever the source has a new one
 	log               *slog.Logger
 	current           atomic.Pointer[tls.Certificate]
 	signing           chan struct{} // the places of handshakes that are signed now
@@ -28,9 +30,10 @@ type certificate struct {
 	seen [2]string // the contents of the files, because modification times may be unreliable
 }
 
-func newCertificate(certFile, keyFile string, log *slog.Logger) (*certificate, error) {
-	c := &certificate{certFile: certFile, keyFile: keyFile, log: log, signing: wire.SignerPlaces(), seen: contents(certFile, keyFile)}
-	return c, c.load()
+// useFiles makes c follow two files.
+func (c *certificate) useFiles(certFile, keyFile string) error {
+	c.certFile, c.keyFile, c.seen, c.follow = certFile, keyFile, contents(certFile, keyFile), c.watch
+	return c.load()
 }
 
 // config returns the TLS settings for listeners.
@@ -38,8 +41,11 @@ func (c *certificate) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			if c.current.Load() == nil {
+				return nil, errors.New("the authority has not issued a certificate yet")
+			}
 			pair := *c.current.Load()
-			key := pair.PrivateKey.(crypto.Signer) // LoadX509KeyPair has no others
+			key := pair.PrivateKey.(crypto.Signer) // no source has others
 			pair.PrivateKey = wire.Signer{Signer: key, Handshake: hello.Context(), Places: c.signing}
 			return &pair, nil
 		},

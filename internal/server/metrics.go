@@ -72,12 +72,12 @@ func (s *Server) registerSessions(r registry) {
 	for _, result := range session.LoginResults() {
 		r.counter("parley_logins_total", "`login` commands, by result.", stats.Logins[result].Load, "result", result.String())
 	}
-	r.gauge("parley_certificate_expiry_timestamp_seconds", "Time at which the certificate expires, in seconds since 1970; 0 without TLS.",
+	r.gauge("parley_certificate_expiry_timestamp_seconds", "Time at which the certificate expires, in seconds since 1970; 0 without one.",
 		func() int {
-			if s.certificate == nil {
+			if s.Certificate() == nil {
 				return 0
 			}
-			return int(s.certificate.current.Load().Leaf.NotAfter.Unix())
+			return int(s.Certificate().NotAfter.Unix())
 		})
 	r.gauge("parley_queued_bytes", "Bytes that wait to be sent to chat clients.", func() (queued int) {
 		s.loop.Do(func() {
@@ -128,7 +128,7 @@ func (s *Server) registerHistory(r registry) {
 		func() uint64 { return disk().Refused })
 	r.gauge("parley_history_waiting", "Public messages that wait for the disk.", func() int { return disk().Waiting })
 	r.gauge("parley_history_failing", "1 while messages cannot be written, otherwise 0.", func() int { return oneIf(disk().Err != nil) })
-	r.gauge("parley_history_backup_timestamp_seconds", "Time of the newest --history-backup, in seconds since 1970; 0 without one.",
+	r.gauge("parley_history_backup_timestamp_seconds", "Unix time of the newest --history-backup, or 0.",
 		func() int { return int(s.history.BackedUp()) })
 	r.MustRegister(s.commits)
 }

@@ -22,6 +22,8 @@ type Options struct {
 	TLSListen string // address of the chat over TLS, or Off; used only with a certificate
 	TLSCert   string // PEM file of a certificate, reloaded when it changes; the page uses it too
 	TLSKey    string // PEM file of its key
+	TLSSelf   bool   // instead of the files: a new self-signed certificate, see [Server.Certificate]
+	ACME      ACME   // instead of the files: a certificate from an authority
 
 	Web   string // address of the page and its WebSocket, or Off; empty: DefaultWeb if it is free
 	Admin string // address of health, metrics and profiles, or Off; a port alone means loopback
@@ -164,8 +166,8 @@ func (o *Options) validateTogether() error {
 			return &OptionError{"web-origin", err.Error()}
 		}
 	}
-	if (o.TLSCert == "") != (o.TLSKey == "") {
-		return &OptionError{"tls-cert", "a certificate needs its key; set both --tls-cert and --tls-key"}
+	if err := o.validateTLS(); err != nil {
+		return err
 	}
 	if o.HistoryRetention != "" && o.History == "" {
 		return &OptionError{"history-retention", "has no effect without --history"}

@@ -107,12 +107,8 @@ func Listen(opts Options) (*Server, error) {
 		s.log = slog.New(slog.DiscardHandler)
 	}
 	s.accepting, s.stopAccepting = context.WithCancel(context.Background())
-	if opts.TLSCert != "" {
-		var err error
-		if s.certificate, err = newCertificate(opts.TLSCert, opts.TLSKey, s.log); err != nil {
-			return nil, &OptionError{"tls-cert", err.Error()}
-		}
-		s.secure = s.certificate.config()
+	if err := s.openTLS(opts); err != nil {
+		return nil, err
 	}
 	s.gate = newGate(s.shareFiles(opts.MaxConns), opts.MaxConnsPerIP)
 	s.shareMemory(opts.MemoryLimit)
@@ -327,7 +323,7 @@ func (s *Server) Start() {
 		}
 	}
 	if s.certificate != nil {
-		s.running.Go(func() { s.certificate.watch(s.accepting.Done()) })
+		s.running.Go(func() { s.certificate.follow(s.accepting.Done()) })
 	}
 }
 

@@ -1,0 +1,117 @@
+package e2e
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+)
+
+func TestSelfSigned(t *testing.T) {
+	address := "127.0.0.1:" + freePort(t)
+	s := serve(t, "--tls-self", "--tls-listen", address)
+	var printed string
+	for found := false; !found; {
+		line, err := s.out.ReadString('\n')
+		must(t, err)
+		printed, found = strings.CutPrefix(strings.TrimSpace(line), "--tls-ca ")
+	}
+	for fingerprint, want := range map[string]string{
+		printed:                             "loginok",
+		printed[:21]:                        "64 hexadecimal digits",
+		"sha256:" + strings.Repeat("0", 64): "another fingerprint",
+	} {
+		if screen := menuLogin("alice", "--tls-ca", fingerprint, address); !strings.Contains(screen, want) {
+			t.Errorf("with %s, the menu does not say %q:\n%s", fingerprint, want, screen)
+		}
+	}
+	tb := blank(t, 1280, 800)
+	tb.do(chromedp.Navigate("https://" + s.pages + "/"))
+	tb.waitState("anonymous")
+}
+
+// authority starts Pebble, the test server of Let's Encrypt. It sends its challenges to port
+// instead of 443. authority returns the flags for parley, and the root of the certificates.
+func authority(t *testing.T, port string, lifetime time.Duration) (flags []string, roots *x509.CertPool) {
+	t.Helper()
+	dir, dns, control, api, management := withCertificate(t), freePort(t), freePort(t), freePort(t), freePort(t)
+	t.Setenv("SSL_CERT_FILE", filepath.Join(dir, "chat.pem"))
+	t.Setenv("PEBBLE_VA_NOSLEEP", "1")
+	t.Setenv("PEBBLE_WFE_NONCEREJECT", "0")
+	daemon(t, dir, dns, "pebble-challtestsrv", "-dns01=127.0.0.1:"+dns, "-management=127.0.0.1:"+control,
+		"-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01=")
+	config := write(t, dir, "pebble.json", fmt.Sprintf(`{"pebble": {"listenAddress": "127.0.0.1:%s", "managementListenAddress": "127.0.0.1:%s",
+		"certificate": "chat.pem", "privateKey": "chat.pem.key", "tlsPort": %s, "certificateValidityPeriod": %.0f}}`,
+		api, management, port, lifetime.Seconds()))
+	daemon(t, dir, api, "pebble", "-config", config, "-dnsserver", "127.0.0.1:"+dns)
+	roots = x509.NewCertPool()
+	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	eventually(t, func() error {
+		answer, err := client.Get("https://127.0.0.1:" + management + "/roots/0")
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		root, err := io.ReadAll(answer.Body)
+		roots.AppendCertsFromPEM(root)
+		return err
+	})
+	return []string{
+		"--acme", publicName, "--acme-cache", filepath.Join(dir, "cache"), "--acme-directory", "https://127.0.0.1:" + api + "/dir",
+		"--tls-listen", "127.0.0.1:0",
+	}, roots
+}
+
+// nextCertificate waits until a port has a valid certificate other than old.
+func nextCertificate(t *testing.T, port string, roots *x509.CertPool, old *x509.Certificate) (next *x509.Certificate) {
+	t.Helper()
+	eventually(t, func() error {
+		conn, err := tls.Dial("tcp", "127.0.0.1:"+port, &tls.Config{ServerName: publicName, RootCAs: roots})
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		if next = conn.ConnectionState().PeerCertificates[0]; next.Equal(old) {
+			return errors.New("the certificate is still the old one")
+		}
+		return nil
+	})
+	return next
+}
+
+func TestACME(t *testing.T) {
+	port := freePort(t)
+	flags, roots := authority(t, port, 24*time.Hour)
+	s := serve(t, flags...)
+	s.log.await(t, "check that port 443 of the host leads to")
+	s.user("alice") // the plain port does not depend on it
+	s.stop()
+
+	s.pages = "127.0.0.1:" + port
+	s.start()
+	first := nextCertificate(t, port, roots, nil)
+	s.stop()
+	s.start()
+	if !nextCertificate(t, port, roots, nil).Equal(first) {
+		t.Error("the restart has ordered another certificate")
+	}
+	tb := blank(t, 1280, 800)
+	tb.do(chromedp.Navigate("https://" + publicName + ":" + port + "/"))
+	tb.waitState("anonymous")
+}
+
+// Here the port of the chat answers the challenge.
+func TestACMERenewal(t *testing.T) {
+	port := freePort(t)
+	flags, roots := authority(t, port, 15*time.Second)
+	serve(t, append(flags, "--tls-listen", "127.0.0.1:"+port)...)
+	nextCertificate(t, port, roots, nextCertificate(t, port, roots, nil))
+}

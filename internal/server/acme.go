@@ -1,0 +1,115 @@
+package server
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/acme"
+	"golang.org/x/crypto/acme/autocert"
+
+	"parley/internal/web"
+)
+
+// ACME says how the server gets and renews its certificate from an authority (RFC 8555). The
+// authority connects to port 443 of Host, which must lead to the page or to the chat over TLS.
+type ACME struct {
+	Host      string // public name of the server; empty: no ACME
+	Cache     string // folder for the account and the certificate, with their keys
+	Directory string // URL of the authority; empty: Let's Encrypt
+}
+
+// askAgain is the longest time between two requests to autocert. Authorities allow only a few failed
+// orders an hour.
+const askAgain = 15 * time.Minute
+
+func (a ACME) validate() error {
+	_, err := web.ParseOrigin(a.Host)
+	switch {
+	case a == ACME{}:
+		return nil
+	case a.Host == "":
+		return &OptionError{"acme", "is missing; --acme-cache and --acme-directory have no effect without it"}
+	case err != nil, strings.Contains(a.Host, ":"), !strings.Contains(a.Host, "."), net.ParseIP(a.Host) != nil:
+		return &OptionError{"acme", fmt.Sprintf("%q is not a public host name such as chat.example.org", a.Host)}
+	case a.Cache == "":
+		return &OptionError{"acme", "needs a folder in --acme-cache, because authorities issue only a few certificates a week"}
+	}
+	return nil
+}
+
+// useACME makes c follow the certificate of an authority, and config answer its challenges
+// (RFC 8737). Other handshakes never reach autocert, so clients can neither cause orders nor
+// wait for one.
+func (c *certificate) useACME(a ACME, config *tls.Config) error {
+	if err := writable(a.Cache); err != nil { // autocert would ignore that, and order at each start
+		return err
+	}
+	manager := &autocert.Manager{
+		Prompt: autocert.AcceptTOS, HostPolicy: autocert.HostWhitelist(a.Host),
+		Cache: autocert.DirCache(a.Cache), Client: &acme.Client{DirectoryURL: a.Directory},
+	}
+	challenge := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{acme.ALPNProto}, GetCertificate: manager.GetCertificate}
+	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		if slices.Equal(hello.SupportedProtos, challenge.NextProtos) {
+			return challenge, nil
+		}
+		return config, nil
+	}
+	c.follow = func(stop <-chan struct{}) {
+		for c.obtain(manager, a.Host, stop) {
+			pause := askAgain
+			if pair := c.current.Load(); pair != nil { // private authorities issue some for minutes
+				pause = min(pause, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/10)
+			}
+			select {
+			case <-time.After(pause):
+			case <-stop:
+				return
+			}
+		}
+	}
+	return nil
+}
+
+// obtain takes the newest certificate from autocert, which orders and renews it. It returns
+// false if stop comes first. An order cannot be cancelled, but ends within five minutes.
+func (c *certificate) obtain(manager *autocert.Manager, host string, stop <-chan struct{}) bool {
+	var pair *tls.Certificate
+	result := make(chan error, 1)
+	go func() {
+		var err error
+		ecdsa := []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256} // else the key would be RSA
+		pair, err = manager.GetCertificate(&tls.ClientHelloInfo{ServerName: host, CipherSuites: ecdsa})
+		result <- err
+	}()
+	select {
+	case <-stop:
+		return false
+	case err := <-result:
+		if err != nil {
+			c.log.Error("no certificate from the authority: check that port 443 of the host leads to --web or --tls-listen",
+				"host", host, "error", err, "retry_in", askAgain)
+		} else if old := c.current.Swap(pair); old == nil || !old.Leaf.Equal(pair.Leaf) {
+			c.log.Info("new certificate", "names", pair.Leaf.DNSNames, "expires", pair.Leaf.NotAfter)
+		}
+		return true
+	}
+}
+
+// writable creates a private folder if it is missing, and tries to create a file in it.
+func writable(folder string) error {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+	probe, err := os.CreateTemp(folder, "")
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
