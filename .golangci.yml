@@ -142,6 +142,14 @@ linters:
             - {pkg: parley, desc: "a cluster is a hub of several servers: it has one and remembers what was said, and knows neither sessions nor connections"}
             - {pkg: github.com, desc: "NATS is the engine, there is nothing beside it"}
             - {pkg: golang.org, desc: "NATS is the engine, there is nothing beside it"}
+        access-knows-no-server:
+          list-mode: strict
+          files: ["${base-path}/internal/access/**", "${base-path}/internal/control/**", "!$test"]
+          allow: [$gostd, parley/proto$, parley/internal/access$]
+          deny:
+            - {pkg: parley, desc: "the server and parley admin share these packages, which know neither"}
+            - *module
+            - *x
         web-knows-no-chat:
           list-mode: strict
           files: ["${base-path}/internal/web/**", "!$test"]

@@ -64,6 +64,8 @@ const (
 	P72 Rule = "P-72"
 	P73 Rule = "P-73"
 	P74 Rule = "P-74"
+	P75 Rule = "P-75"
+	P76 Rule = "P-76"
 
 	// Order and guarantees.
 	P80 Rule = "P-80"
@@ -94,6 +96,10 @@ const (
 	X9  Rule = "X-9"
 	X10 Rule = "X-10"
 	X11 Rule = "X-11"
+
+	// Access tokens.
+	X12 Rule = "X-12"
+	X13 Rule = "X-13"
 )
 
 // Rules lists every rule in the order of the constants. The caller owns the
@@ -106,10 +112,10 @@ func Rules() []Rule {
 		P40, P41, P42, P44, P43,
 		P50, P51, P52, P53, P54, P55, P56, P57, P58, P30,
 		P60, P61,
-		P70, P71, P72, P73, P74,
+		P70, P71, P72, P73, P74, P75, P76,
 		P80, P81, P82, P83, P84,
 		P90, P91,
 		S1, S2, S3, S4,
-		X1, X2, X3, X4, X5, X6, X7, X8, X9, X10, X11,
+		X1, X2, X3, X4, X5, X6, X7, X8, X9, X10, X11, X12, X13,
 	}
 }

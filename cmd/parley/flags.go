@@ -77,6 +77,8 @@ func looksLike(kind string) string {
 		return "a duration such as 500ms, 10s or 1h"
 	case "size":
 		return "a size such as 65536, 64KiB or 1MiB"
+	case "networks":
+		return "a list of addresses or networks such as 192.0.2.0/24,2001:db8::/32"
 	case "bool":
 		return "true or false"
 	}

@@ -114,10 +114,16 @@ func (l *ledger) round(file string, round, acks int) {
 // startServer starts a server as a process, and returns it and the address of its chat.
 func startServer(t *testing.T, log io.Writer, args ...string) (server *exec.Cmd, address string) {
 	t.Helper()
+	return startServerWith(t, func(server *exec.Cmd) { server.Stderr = log }, args...)
+}
+
+// startServerWith lets prepare change the process before it starts.
+func startServerWith(t *testing.T, prepare func(*exec.Cmd), args ...string) (server *exec.Cmd, address string) {
+	t.Helper()
 	addrs := filepath.Join(t.TempDir(), "addrs")
 	server = exec.Command(os.Args[0], append([]string{"serve", "--listen", "127.0.0.1:0", "--sum", "off", "--web", "off", "--addr-file", addrs}, args...)...)
 	server.Args[0] = "parley" // what TestMain looks at
-	server.Stderr = log
+	prepare(server)
 	greeting, err := server.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

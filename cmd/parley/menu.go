@@ -15,6 +15,7 @@ func newMenu(w world) *cobra.Command {
 	opts := menu.Options{Address: menu.DefaultAddress}
 	var secure bool
 	var ca string
+	var token tokenFile
 	cmd := &cobra.Command{
 		Use:   "menu [HOST[:PORT]]",
 		Short: "Chat with a numbered menu",
@@ -32,6 +33,9 @@ number. The default server is the one on this machine.`,
 			if opts.TLS, err = clientTLS(secure, ca); err != nil {
 				return err
 			}
+			if opts.Token, err = token.read(); err != nil {
+				return err
+			}
 			if len(args) > 0 {
 				opts.Address = args[0]
 			} else if opts.TLS != nil {
@@ -41,6 +45,7 @@ number. The default server is the one on this machine.`,
 			return menu.Run(cmd.Context(), w.in, w.out, opts)
 		},
 	}
+	token.register(cmd.Flags())
 	cmd.Flags().BoolVar(&opts.Trace, "trace", false, "show every line sent and received")
 	cmd.Flags().DurationVar(&opts.Timeout, "timeout", menu.DefaultTimeout, "time to wait for an answer")
 	cmd.Flags().BoolVar(&secure, "tls", false, "connect over TLS")

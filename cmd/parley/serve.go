@@ -18,6 +18,7 @@ import (
 
 	"parley/internal/board"
 	"parley/internal/cluster"
+	"parley/internal/control"
 	"parley/internal/server"
 )
 
@@ -33,6 +34,7 @@ type serveFlags struct {
 	maxLine, inboxBytes, outboxLimit size
 	memoryLimit                      size
 	web, jokes, addrFile             string
+	tokens, control                  string
 	clusterRetention                 string
 	logFormat, logLevel              choice
 }
@@ -75,7 +77,7 @@ func (f *serveFlags) groups() []*pflag.FlagSet {
 	}
 	return []*pflag.FlagSet{
 		group("Addresses", f.addresses), group("Limits for each client", f.clientLimits), group("Limits for the server", f.serverLimits),
-		group("History", f.history), group("Cluster", f.cluster), group("Other flags", f.others),
+		group("Access", f.access), group("History", f.history), group("Cluster", f.cluster), group("Other flags", f.others),
 	}
 }
 
@@ -115,6 +117,9 @@ func (f *serveFlags) serverLimits(flags *pflag.FlagSet) {
 	flags.Var(&f.memoryLimit, "memory-limit", "memory of the server (default half of the machine or cgroup)")
 	flags.IntVar(&o.MaxConns, "max-conns", o.MaxConns, "maximum connections; 0 means the limit on open files")
 	flags.IntVar(&o.MaxConnsPerIP, "max-conns-per-ip", o.MaxConnsPerIP, "maximum connections from one address; 0 means no limit")
+	flags.IntVar(&o.ConnectRate, "connect-rate", 0, "new connections per second and address; 0 means no limit")
+	flags.IntVar(&o.RequestRate, "request-rate", 0, "logins and queries per second and address; 0 means no limit")
+	flags.Var(&o.Exempt, "exempt", "networks without limits per address, such as a campus NAT")
 }
 
 func (f *serveFlags) history(flags *pflag.FlagSet) {
@@ -138,7 +143,7 @@ func (f *serveFlags) cluster(flags *pflag.FlagSet) {
 
 func (f *serveFlags) others(flags *pflag.FlagSet) {
 	f.logFormat = choice{"text", []string{"text", "json"}}
-	f.logLevel = choice{"info", []string{"debug", "info", "warn", "error"}}
+	f.logLevel = logLevels()
 	flags.StringVar(&f.jokes, "jokes", "", "`file` with jokes, one per line (default built-in jokes)")
 	flags.Var(&f.logFormat, "log-format", "format of the log on standard error")
 	flags.Var(&f.logLevel, "log-level", "lowest level to log")
@@ -155,18 +160,23 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	signal.Ignore(syscall.SIGPIPE) // else the server dies with the program that reads its log
 	log := newLogWriter(w.err)
 	defer log.close()
-	f.opts.Log = f.logger(log)
+	hangups, level := catchHangups(), new(slog.LevelVar)
+	level.Set(f.level())
+	f.opts.Log = f.logger(log, level)
 	boardPath := f.openBoard()
 	srv, err := server.Listen(f.opts)
-	var bad *server.OptionError
-	switch {
-	case errors.As(err, &bad):
-		return f.settings.wrong(bad.Option, bad.Problem)
-	case err != nil:
+	if err != nil {
+		return f.explain(err)
+	}
+	op := &operator{w: w, server: srv, log: f.logger(log, slog.LevelInfo), level: level, values: f.values()}
+	stopControl, err := op.listen(f)
+	if err != nil {
+		srv.Close()
 		return err
 	}
 	// Clients that connect now wait in the queues of the listeners.
 	if err := announce(srv.Addrs(), boardPath, f.addrFile, w.out); err != nil {
+		stopControl()
 		srv.Close()
 		return err
 	}
@@ -174,7 +184,15 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 		_, _ = io.WriteString(w.out, selfSignedAdvice(srv.Certificate()))
 	}
 	srv.Start()
+	ctx = hangups.watch(ctx, func() { op.handle(control.Request{Command: "reload"}) })
 	<-ctx.Done()
+	stopControl()
+	f.shutdown(srv)
+	return nil
+}
+
+// shutdown stops a server in order (P-73).
+func (f *serveFlags) shutdown(srv *server.Server) {
 	f.opts.Log.Info("stopping: no new connections; sending what is queued")
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
@@ -182,7 +200,14 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 		f.opts.Log.Warn("disconnected some clients that did not read everything in time")
 	}
 	f.opts.Log.Info("stopped")
-	return nil
+}
+
+// explain adds the source of an option to an error about it.
+func (f *serveFlags) explain(err error) error {
+	if bad, ok := errors.AsType[*server.OptionError](err); ok {
+		return f.settings.wrong(bad.Option, bad.Problem)
+	}
+	return err
 }
 
 // openBoard lets the class board observe the server, if it has an address. It returns the
@@ -227,6 +252,9 @@ func (f *serveFlags) read(environ []string) error {
 	if err := f.readCluster(); err != nil {
 		return err
 	}
+	if err := f.readTokens(); err != nil {
+		return err
+	}
 	if f.jokes == "" {
 		return nil
 	}
@@ -238,9 +266,14 @@ func (f *serveFlags) read(environ []string) error {
 	return nil
 }
 
-func (f *serveFlags) logger(to io.Writer) *slog.Logger {
-	var level slog.Level
+func logLevels() choice { return choice{"info", []string{"debug", "info", "warn", "error"}} }
+
+func (f *serveFlags) level() (level slog.Level) {
 	_ = level.UnmarshalText([]byte(f.logLevel.value)) // choice accepts only levels
+	return level
+}
+
+func (f *serveFlags) logger(to io.Writer, level slog.Leveler) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: level}
 	if f.logFormat.value == "json" {
 		return slog.New(slog.NewJSONHandler(to, opts))

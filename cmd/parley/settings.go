@@ -85,7 +85,7 @@ func (s *settings) applyFile(path string) error {
 		if f == nil || key == configFlag {
 			return usagef("--config: %s: there is no setting %q%s", path, key, didYouMean(key, flagNames(s.flags, strings.Clone)))
 		}
-		value := values[key]
+		value := joined(f, values[key])
 		switch value.(type) {
 		case string, int64, bool, float64:
 		default:
@@ -96,6 +96,19 @@ func (s *settings) applyFile(path string) error {
 		}
 	}
 	return nil
+}
+
+// joined turns a list into the form that its flag has on the command line, if that takes lists.
+func joined(f *pflag.Flag, value any) any {
+	list, ok := value.([]any)
+	if kind := f.Value.Type(); !ok || kind != "networks" && kind != "stringSlice" {
+		return value
+	}
+	texts := make([]string, len(list))
+	for i, item := range list {
+		texts[i] = fmt.Sprint(item)
+	}
+	return strings.Join(texts, ",")
 }
 
 // lookup returns the flag of a setting. There is none for help.

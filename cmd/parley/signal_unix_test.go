@@ -7,25 +7,38 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
+
+	"github.com/creack/pty"
 
 	"parley/internal/history"
 )
 
-// TestHangup closes the terminal of a server: first nobody reads its log any more, then it
-// gets SIGHUP. It stops in order, so the file has what was acknowledged.
+// TestHangup sends SIGHUP to a server whose log nobody reads any more, and it reloads. Then its
+// terminal is closed. It stops in order, so the file has what was acknowledged.
 //
 // Rules: P-73
 func TestHangup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "said.db")
-	terminal, log, err := os.Pipe()
+	jokes := filepath.Join(t.TempDir(), "jokes")
+	os.WriteFile(jokes, []byte("old"), 0o600)
+	terminal, tty, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, address := startServer(t, log, "--spam-rate", "0", "--history", file)
-	_, _ = log.Close(), terminal.Close()
+	defer tty.Close()
+	reader, log, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, address := startServerWith(t, func(server *exec.Cmd) {
+		server.Stdin, server.Stderr, server.SysProcAttr = tty, log, &syscall.SysProcAttr{Setsid: true, Setctty: true}
+	}, "--jokes", jokes, "--spam-rate", "0", "--history", file)
+	_, _ = log.Close(), reader.Close()
 	conn, err := net.Dial("tcp", address) // the server logs it
 	if err != nil {
 		t.Fatal(err)
@@ -33,6 +46,14 @@ func TestHangup(t *testing.T) {
 	defer conn.Close()
 	const messages = 1000
 	answers := bufio.NewScanner(conn)
+	conn.SetDeadline(time.Now().Add(3 * patience))
+	os.WriteFile(jokes, []byte("new"), 0o600)
+	server.Process.Signal(syscall.SIGHUP)
+	for answers.Text() != "joke new" {
+		if fmt.Fprintln(conn, "joke"); !answers.Scan() {
+			t.Fatalf("no reload after SIGHUP: %v", answers.Err())
+		}
+	}
 	for i := range messages {
 		fmt.Fprintf(conn, "msg %d\n", i)
 	}
@@ -41,11 +62,12 @@ func TestHangup(t *testing.T) {
 			t.Fatalf("the server is gone: %v", server.Wait())
 		}
 	}
-	if err := server.Process.Signal(syscall.SIGHUP); err != nil {
+	if err := terminal.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if answers.Scan() {
-		t.Errorf("unexpected line %q", answers.Text())
+	if answers.Scan() || answers.Err() != nil {
+		server.Process.Kill()
+		t.Errorf("got %q (%v), want EOF", answers.Text(), answers.Err())
 	}
 	conn.Close()
 	if err := server.Wait(); err != nil {

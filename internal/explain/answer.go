@@ -23,7 +23,17 @@ var answersTo = [proto.NumVerbs][]proto.Kind{
 	proto.StampLines:  {proto.ModeSwitched},
 	proto.History:     {proto.HistoryFollows},
 	proto.Search:      {proto.FoundFollows},
+	proto.Token:       {proto.TokenAccepted},
 }
+
+var (
+	// lastLines may come without a command, before the server ends a connection.
+	lastLines = []string{
+		proto.CmdServerFull, proto.CmdKicked, proto.CmdBanned, proto.CmdNotAllowed, proto.CmdTokenRequired, proto.CmdTokenNeedsTLS,
+	}
+	// refusals may come instead of any answer.
+	refusals = append([]string{proto.CmdUnsupported, proto.CmdLineTooLong, proto.CmdTooManyRequests, proto.CmdWrongToken}, lastLines...)
+)
 
 // answer follows a line of the server.
 func (c *Conversation) answer(e *Event, text []byte) {
@@ -47,7 +57,7 @@ func (c *Conversation) answer(e *Event, text []byte) {
 	case len(c.pending) == 0 && err != nil:
 		e.find(proto.P14, "a server only answers commands and delivers messages; this is neither")
 	case len(c.pending) == 0:
-		if string(text)+"\n" != proto.CmdServerFull {
+		if !slices.Contains(lastLines, proto.WithoutDetails(string(text))) {
 			e.find(proto.P43, "no command is waiting for an answer")
 		}
 	default:
@@ -77,10 +87,11 @@ var rulesOf = [proto.NumVerbs]proto.Rule{
 	proto.StampLines:  proto.X3,
 	proto.History:     proto.X6,
 	proto.Search:      proto.X10,
+	proto.Token:       proto.X12,
 }
 
 var answerWords = []string{
-	"loginok", "loginerr", "modeok", "msgok", "msgerr", "inbox", "users", "supported", "joke", "history", "search", "cmderr",
+	"loginok", "loginerr", "modeok", "msgok", "msgerr", "inbox", "users", "supported", "joke", "history", "search", "tokenok", "cmderr",
 }
 
 // malformed returns the rule that a line breaks which is not a line of the protocol. If
@@ -138,7 +149,7 @@ func (c *Conversation) reply(e *Event, asked request, line proto.ServerLine) {
 	case proto.UserNames:
 		c.checkNames(e, line.Text)
 	case proto.CmdRefused:
-		if full := string(line.Text); full != "command not supported" && full != "line too long" {
+		if !slices.Contains(refusals, proto.WithoutDetails("cmderr "+string(line.Text))) {
 			e.find(proto.P30, `the answer to an unknown command is exactly "cmderr command not supported"`)
 		}
 	case proto.MsgRefused:

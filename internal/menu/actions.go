@@ -53,7 +53,7 @@ var actions = [...]action{
 // connect first switches to synchronous mode. It also works with servers without this
 // mode, because messages and answers can be distinguished (P-44).
 func (m *menu) connect(ctx context.Context, _ []string) error {
-	opts := &client.Options{TLS: m.opts.TLS}
+	opts := &client.Options{TLS: m.opts.TLS, Token: m.opts.Token}
 	if m.opts.Trace {
 		opts.Trace = m.screen.tracer()
 	}

@@ -14,10 +14,10 @@ import (
 )
 
 // refused returns the reason if the server has only rejected one command. A full server
-// also ends the connection (P-72).
+// also ends the connection (P-72), and so does a kick or a ban (P-75).
 func refused(err error) (reason string, ok bool) {
 	var r *client.Refused
-	if !errors.As(err, &r) || r.Command == proto.Unsupported || errors.Is(err, client.ErrServerFull) {
+	if !errors.As(err, &r) || r.Command == proto.Unsupported || errors.Is(err, client.ErrServerFull) || client.Unwelcome(err) {
 		return "", false
 	}
 	return cmp.Or(proto.Visible(r.Reason), "it gives no reason"), true
@@ -28,6 +28,10 @@ func (m *menu) whyEnded(err error) string {
 	var unwanted *client.Refused
 	var broken *client.ProtocolError
 	switch {
+	case errors.Is(err, client.ErrTokenRequired):
+		return "The server rejected the connection: token required. Start the menu with --token-file FILE."
+	case errors.As(err, &unwanted) && (errors.Is(err, client.ErrKicked) || errors.Is(err, client.ErrBanned)):
+		return fmt.Sprintf("You were %s.", proto.Visible(unwanted.Reason))
 	case errors.As(err, &unwanted):
 		return fmt.Sprintf("The server rejected the connection: %s.", proto.Visible(unwanted.Reason))
 	case errors.As(err, &broken):

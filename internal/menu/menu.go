@@ -39,6 +39,9 @@ type Options struct {
 	// TLS, if not nil, encrypts the connection.
 	TLS *tls.Config
 
+	// Token is the access token, if the server needs one.
+	Token string
+
 	// Discard, if not nil, discards unread input. It also means that the input is a
 	// terminal. Lines that arrive at once are a paste there, and never choices.
 	// Without Discard, each line answers a prompt.

@@ -116,6 +116,13 @@ func (m *Member) Stop() {
 	m.conn.Touch()
 }
 
+// Expel ends the session with a last line, and cancels its query (P-75).
+func (m *Member) Expel(r session.Reason, line string) {
+	m.Session.Expel(m.out.Now(), r, line)
+	m.query.cancel()
+	m.conn.Touch()
+}
+
 // Broken reports that nothing can be sent any more. It cancels the present query, so
 // that the lines behind it need not wait.
 func (m *Member) Broken(now time.Time) {

@@ -23,7 +23,7 @@ func (s *Server) administration(name, address string, pages http.Handler, known 
 	// One address cannot take all places.
 	return &service{
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
-		http: s.newHTTP(ownHost(pages, known), adminAnswerTimeout), visits: newGate(maxAdminVisits, maxAdminVisits/2),
+		http: s.newHTTP(ownHost(pages, known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
 }
 

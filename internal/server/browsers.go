@@ -26,11 +26,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc := s.chat("web", "web", address)
 	svc.opts.IdleTimeout = 0 // pings find vanished peers, and a pong counts as life (P-70)
 	svc.opts.Transport = web.MaxHeld
-	perIP := opts.MaxConnsPerIP
-	if perIP > 0 {
-		perIP = max(perIP, connsOfBrowser)
-	}
-	svc.visits = newGate(s.maxVisits, perIP)
+	svc.visits = newGate(s.maxVisits, opts.forPage())
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
@@ -72,6 +68,7 @@ type browser struct {
 var endings = map[session.Reason]web.Ending{
 	session.Stopping: web.Stopping, session.ServerFull: web.Full,
 	session.SlowReader: web.NotServed, session.Idle: web.NotServed, session.OverMemory: web.NotServed,
+	session.Kicked: web.Unwelcome, session.Banned: web.Unwelcome, session.NoToken: web.Unwelcome,
 }
 
 // Closing implements [loop.Peer].

@@ -78,6 +78,7 @@ func newDirect(t *testing.T, c transcript.Conversation) *direct {
 			MaxLine: o.MaxLine, IdleTimeout: o.IdleTimeout, WriteTimeout: o.WriteTimeout, OutboxLimit: o.OutboxLimit,
 		},
 		SpamRate: o.SpamRate, SpamBlock: o.SpamBlock, InboxLimit: o.InboxLimit, InboxBytes: o.InboxBytes, Jokes: []string{"ha"},
+		Tokens: o.Tokens,
 	}}
 	d.changed = sync.NewCond(&d.mu)
 	outside := room.Outside{Now: time.Now, Post: d.takeMail, Go: func(f func()) { go f() }}

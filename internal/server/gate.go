@@ -3,27 +3,81 @@ package server
 import (
 	"net/netip"
 	"sync"
+	"time"
+
+	"parley/internal/access"
 )
 
 // maxClosing is the maximum number of connections of a gate that are closing in order
 // without a place.
 const maxClosing = 32
 
-// gate counts connections and limits them (P-72).
+// Admission says which addresses may connect, and how much each may do. The zero value has no
+// limits. An IPv6 /64 counts as one address.
+type Admission struct {
+	Allow access.Networks // if there are any, no others may connect (P-75)
+	Deny  access.Networks // may not connect, even if Allow has them (P-75)
+
+	MaxConnsPerIP int             // connections from one address (P-72)
+	ConnectRate   int             // new connections per second and address (P-76)
+	RequestRate   int             // costly commands per second and address (P-76)
+	Exempt        access.Networks // these three limits do not apply to them
+}
+
+func (a *Admission) allows(ip netip.Addr) bool {
+	return !a.Deny.Contains(ip) && (len(a.Allow) == 0 || a.Allow.Contains(ip))
+}
+
+// forPage returns the admission of HTTP connections, of which a browser opens several.
+func (a Admission) forPage() Admission {
+	if a.MaxConnsPerIP > 0 {
+		a.MaxConnsPerIP = max(a.MaxConnsPerIP, connsOfBrowser)
+	}
+	a.ConnectRate *= connsOfBrowser
+	return a
+}
+
+// notAllowed is the limit that an address meets if the lists exclude it.
+const notAllowed = "not_allowed"
+
+// gate counts connections and limits them (P-72, P-75, P-76).
 type gate struct {
-	max       int // in all; 0 is no limit
-	perIP     int // from one address; 0 is no limit
 	maxGuests int // connections that the loop does not poll; 0 is no limit
 
 	mu      sync.Mutex // guards the fields below, and the places
+	max     int        // in all; 0 is no limit
+	rules   Admission
 	open    int
 	guests  int // how many of them the loop does not poll
 	closing int
-	byIP    map[netip.Addr]int // addresses with at least one connection
+	byIP    map[netip.Prefix]int // sources with at least one connection
+
+	connects, requests access.Budgets
 }
 
-func newGate(limit, perIP int) *gate {
-	return &gate{max: limit, perIP: perIP, byIP: make(map[netip.Addr]int)}
+func newGate(limit int, rules Admission) *gate {
+	return &gate{max: limit, rules: rules, byIP: make(map[netip.Prefix]int)}
+}
+
+// set changes the limits. Places that are taken stay taken.
+func (g *gate) set(limit int, rules Admission) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.max, g.rules = limit, rules
+}
+
+// allows reports whether the lists let ip connect.
+func (g *gate) allows(ip netip.Addr) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.rules.allows(ip)
+}
+
+// affords counts a costly command from ip, and reports whether it may run.
+func (g *gate) affords(now time.Time, ip netip.Addr) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.rules.Exempt.Contains(ip) || g.requests.Take(now, ip, g.rules.RequestRate)
 }
 
 // place is what one connection occupies at a gate.
@@ -41,20 +95,25 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	p := place{gate: g, ip: ip, guest: guest}
+	source, limited := access.Source(ip), !g.rules.Exempt.Contains(ip)
 	switch {
-	case g.perIP > 0 && g.byIP[ip] >= g.perIP:
+	case !g.rules.allows(ip):
+		p.limit = notAllowed
+	case limited && g.rules.MaxConnsPerIP > 0 && g.byIP[source] >= g.rules.MaxConnsPerIP:
 		p.limit = "per_address"
 	case g.max > 0 && g.open >= g.max:
 		p.limit = "total"
 	case guest && g.maxGuests > 0 && g.guests >= g.maxGuests:
 		p.limit = "memory"
+	case limited && !g.connects.Take(time.Now(), ip, g.rules.ConnectRate):
+		p.limit = "connect_rate"
 	default:
 		p.taken = true
 		g.open++
 		if guest {
 			g.guests++
 		}
-		g.byIP[ip]++
+		g.byIP[source]++
 	}
 	return p
 }
@@ -94,7 +153,8 @@ func (p *place) giveBack() {
 	if p.guest {
 		p.gate.guests--
 	}
-	if p.gate.byIP[p.ip]--; p.gate.byIP[p.ip] == 0 {
-		delete(p.gate.byIP, p.ip)
+	source := access.Source(p.ip)
+	if p.gate.byIP[source]--; p.gate.byIP[source] == 0 {
+		delete(p.gate.byIP, source)
 	}
 }

@@ -46,6 +46,10 @@ type visits struct {
 const httpFull = "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nRetry-After: 5\r\n" +
 	"Content-Type: text/plain; charset=utf-8\r\nContent-Length: 12\r\n\r\nserver full\n"
 
+// httpNotAllowed is the answer to an address that the lists exclude.
+const httpNotAllowed = "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n" +
+	"Content-Type: text/plain; charset=utf-8\r\nContent-Length: 20\r\n\r\naddress not allowed\n"
+
 // Accept returns the next connection that has a place, as a [visitor].
 func (v *visits) Accept() (net.Conn, error) {
 	for {
@@ -57,7 +61,11 @@ func (v *visits) Accept() (net.Conn, error) {
 		if at.taken {
 			return &visitor{v.svc.patient(nc), at}, nil
 		}
-		v.svc.turnAway(nc, at, httpFull)
+		why := at.refusal()
+		if why.line = httpFull; why.limit == notAllowed {
+			why.line = httpNotAllowed
+		}
+		v.svc.turnAway(nc, at, why)
 	}
 }
 

@@ -52,7 +52,7 @@ func TestEveryPhaseEnds(t *testing.T) {
 				s := &Server{log: slog.New(slog.DiscardHandler)}
 				s.sessions.WriteTimeout = time.Hour // the least of it ends
 				ln := make(pipes)
-				v := &visits{ln, &service{server: s}, newGate(1, 0)}
+				v := &visits{ln, &service{server: s}, newGate(1, Admission{})}
 				srv := s.newHTTP(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 					_, _ = w.Write(make([]byte, 1<<20))
 				}), answer)
@@ -95,10 +95,10 @@ func TestShareFiles(t *testing.T) {
 	if files == 0 {
 		t.Skip("no limit on open files")
 	}
-	if places := s.shareFiles(0); places+s.maxVisits+reservedFiles != files || s.maxVisits < 1 {
-		t.Errorf("%d for the chat, %d for HTTP, of %d", places, s.maxVisits, files)
+	if places := s.maxConns(0); places+visitFiles()+reservedFiles != files || visitFiles() < 1 {
+		t.Errorf("%d for the chat, %d for HTTP, of %d", places, visitFiles(), files)
 	}
-	if places := s.shareFiles(10); places != 10 {
+	if places := s.maxConns(10); places != 10 {
 		t.Errorf("%d places, want 10", places)
 	}
 }
@@ -107,7 +107,7 @@ func TestShareFiles(t *testing.T) {
 //
 // Rules: P-72
 func TestFewAreClosing(t *testing.T) {
-	g := newGate(1, 0)
+	g := newGate(1, Admission{})
 	first := g.enter(netip.Addr{}, false)
 	var refused []place
 	for range 10 * maxClosing {

@@ -65,7 +65,8 @@ func (s *Server) registerSessions(r registry) {
 		r.gauge("parley_connections", "Open connections, by service.",
 			func() int { return int(svc.connected.Load()) }, "service", svc.name)
 	}
-	r.counter("parley_connections_refused_total", "Connections refused with `server full`.", s.refusals.Load)
+	r.counter("parley_connections_refused_total", "Connections refused because of a limit, a list or a ban.", s.refusals.Load)
+	r.counter("parley_requests_refused_total", "Commands refused because of --request-rate.", s.overBudget.Load)
 	for _, reason := range session.Reasons() {
 		r.counter("parley_sessions_ended_total", "Ended chat sessions, by reason.", stats.Ended[reason].Load, "reason", reason.String())
 	}

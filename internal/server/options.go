@@ -40,8 +40,9 @@ type Options struct {
 
 	MemoryLimit int // memory limit of the program in bytes; 0 is no limit (P-74)
 
-	MaxConns      int // all connections; 0 is as many as the file descriptors allow (P-72)
-	MaxConnsPerIP int // connections from one address; 0 is no limit (P-72)
+	MaxConns int // all connections; 0 is as many as the file descriptors allow (P-72)
+	Admission
+	Bans string // JSON file of the bans; empty: they end with the server (P-75)
 
 	History          string // SQLite file for public messages; empty: only the newest are stored, in memory (section X)
 	HistoryRetention string // how long or how many messages the file stores: 30d, 1000000; empty: all
@@ -122,6 +123,8 @@ func (o *Options) Validate() error {
 		within("inbox-bytes", o.InboxBytes, 1, maxBytes),
 		within("max-conns", o.MaxConns, 0, maxCount),
 		within("max-conns-per-ip", o.MaxConnsPerIP, 0, maxCount),
+		within("connect-rate", o.ConnectRate, 0, maxSpamRate),
+		within("request-rate", o.RequestRate, 0, maxSpamRate),
 		within("spam-block", o.SpamBlock, time.Millisecond, maxDuration),
 		within("idle-timeout", o.IdleTimeout, time.Millisecond, maxDuration),
 		within("write-timeout", o.WriteTimeout, time.Millisecond, maxDuration),

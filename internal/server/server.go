@@ -16,7 +16,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"parley/internal/access"
 	"parley/internal/cluster"
+	"parley/internal/control"
 	"parley/internal/history"
 	"parley/internal/loop"
 	"parley/internal/room"
@@ -55,6 +57,7 @@ type Server struct {
 	history  *history.Log         // nil in a cluster
 	commits  prometheus.Histogram // the time until the history's groups are on disk
 	gate     *gate
+	bansFile string
 	services []*service
 	admin    *service // one of them, or nil: it is closed last
 	// maxVisits is the maximum number of HTTP connections to the page.
@@ -67,6 +70,8 @@ type Server struct {
 	refusals      atomic.Uint64 // refused connections
 	refusalLogged seldom
 	foreignLogged seldom
+	overBudget    atomic.Uint64 // refused commands
+	budgetLogged  seldom
 	memoryDrops   atomic.Uint64 // messages that inboxes lost because of the memory limit
 	memoryCuts    atomic.Uint64 // sessions disconnected because of it
 	reliefLogged  seldom
@@ -75,6 +80,8 @@ type Server struct {
 	peers    map[peer]struct{} // everybody who is connected
 	ids      uint64            // the number of the newest session
 	observer func(Connection) Observer
+	bans     access.Bans
+	ended    []control.Session // the latest sessions of the chat, oldest first
 	// Sessions that the log tells about, in the minute that began then.
 	minute time.Time
 	logged int
@@ -110,7 +117,9 @@ func Listen(opts Options) (*Server, error) {
 	if err := s.openTLS(opts); err != nil {
 		return nil, err
 	}
-	s.gate = newGate(s.shareFiles(opts.MaxConns), opts.MaxConnsPerIP)
+	if err := s.openGate(opts); err != nil {
+		return nil, err
+	}
 	s.shareMemory(opts.MemoryLimit)
 	if err := s.startLoop(opts.PeerTimeout, sessionMemory(opts.MemoryLimit, opts.OutboxLimit)); err != nil {
 		return nil, err
@@ -221,16 +230,22 @@ func (s *Server) closeRoom(ctx context.Context) {
 	s.loop.Stop()
 }
 
-// shareFiles divides the file descriptors. It sets the maximum number of connections to
-// the page, and returns that of connections to the chat: asked, or as many as are left.
-func (s *Server) shareFiles(asked int) int {
+// visitFiles returns the number of file descriptors for connections to the page.
+func visitFiles() int {
+	if files := fileLimit(); files > 0 {
+		return min(mostVisits, max(files/visitsShare, 1))
+	}
+	return mostVisits
+}
+
+// maxConns returns the maximum number of connections to the chat: asked, or as many as file
+// descriptors are left.
+func (s *Server) maxConns(asked int) int {
 	files := fileLimit()
 	if files == 0 {
-		s.maxVisits = mostVisits
 		return asked
 	}
-	s.maxVisits = min(mostVisits, max(files/visitsShare, 1))
-	allowed := max(files-reservedFiles-s.maxVisits, 1)
+	allowed := max(files-reservedFiles-visitFiles(), 1)
 	if asked > allowed || allowed < fewConns && asked == 0 {
 		s.log.Warn("the limit on open files bounds the connections: raise it (ulimit -n)",
 			"max_conns", asked, "open_files", files, "allowed", allowed)

@@ -16,7 +16,6 @@ import (
 	"parley/internal/session"
 	"parley/internal/warmup"
 	"parley/internal/wire"
-	"parley/proto"
 )
 
 // maxRecord is the maximum size of a TLS record. A record that the peer does not take is in
@@ -42,7 +41,6 @@ type service struct {
 	// connection has a place at its own gate until it becomes a WebSocket session.
 	opts    session.Options
 	open    func(v visit) peer // nil if there are no sessions
-	full    string             // the line for a refused connection (P-72)
 	http    *http.Server       // nil for connections that speak lines
 	visits  *gate              // for HTTP connections
 	private bool               // only for administrators
@@ -53,9 +51,10 @@ type service struct {
 }
 
 func (s *Server) chat(name, option, address string) *service {
-	svc := &service{server: s, name: name, option: option, address: address, full: proto.CmdServerFull, opts: s.sessions}
+	svc := &service{server: s, name: name, option: option, address: address, opts: s.sessions}
 	svc.open = func(v visit) peer {
 		m := &member{visit: v}
+		m.Guard = &m.visit
 		m.Join(s.room, v.conn, &svc.opts, &s.stats)
 		return m
 	}
@@ -63,7 +62,7 @@ func (s *Server) chat(name, option, address string) *service {
 }
 
 func (s *Server) sum(address string) *service {
-	svc := &service{server: s, name: "sum", option: "sum", address: address, full: warmup.Error, opts: s.sessions}
+	svc := &service{server: s, name: "sum", option: "sum", address: address, opts: s.sessions}
 	svc.open = func(v visit) peer { return &adder{warmup.NewSession(s.loop.Now(), &svc.opts.Limits), v} }
 	return svc
 }
@@ -144,7 +143,7 @@ func (svc *service) take(nc net.Conn) {
 	s, remote := svc.server, remoteOf(nc)
 	at := s.gate.enter(remote.Addr(), true)
 	if !at.taken {
-		svc.turnAway(nc, at, svc.full)
+		svc.turnAway(nc, at, svc.phrase(at.refusal()))
 		return
 	}
 	nc = svc.patient(nc)
@@ -174,29 +173,28 @@ func (svc *service) patient(nc net.Conn) *wire.Patient {
 
 // turnAway refuses a connection that the loop does not poll. Over TLS it sends no
 // message. If too many connections are closing, this one is closed at once.
-func (svc *service) turnAway(nc net.Conn, at place, full string) {
+func (svc *service) turnAway(nc net.Conn, at place, why refusal) {
 	s, remote := svc.server, remoteOf(nc)
 	if svc.secure == nil && at.part() && s.goWithConnection(func() {
 		s.loop.Serve(svc.patient(nc), func(*loop.Conn) loop.Peer {
-			return s.refuse(svc, remote, at, full)
+			return s.refuse(svc, remote, at, why)
 		})
 	}) {
 		return
 	}
-	s.tellRefusal(svc, remote, at.limit)
+	s.tellRefusal(svc, remote, why.limit)
 	if svc.secure == nil {
 		_ = nc.SetWriteDeadline(time.Now().Add(maxPause)) // a new connection always has room for this
-		_, _ = nc.Write([]byte(full))
+		_, _ = nc.Write([]byte(why.line))
 	}
 	_ = nc.Close()
 	at.leave()
 }
 
-// admit returns the session of a connection, or a refusal if the server is full. The
-// loop calls it.
+// admit returns the session of a connection, or a refusal. The loop calls it.
 func (s *Server) admit(svc *service, c *loop.Conn, remote netip.AddrPort, at place) loop.Peer {
-	if !at.taken {
-		return s.refuse(svc, remote, at, svc.full)
+	if why, objects := s.objection(svc, remote.Addr(), at); objects {
+		return s.refuse(svc, remote, at, svc.phrase(why))
 	}
 	s.open.Add(1)
 	s.ids++
@@ -232,14 +230,14 @@ func (s *Server) logs(v *visit) bool {
 }
 
 // refuse returns a peer that refuses the connection.
-func (s *Server) refuse(svc *service, remote netip.AddrPort, at place, full string) loop.Peer {
-	s.tellRefusal(svc, remote, at.limit)
+func (s *Server) refuse(svc *service, remote netip.AddrPort, at place, why refusal) loop.Peer {
+	s.tellRefusal(svc, remote, why.limit)
 	s.open.Add(1)
 	r := &refused{server: s, place: at}
 	r.Init(s.loop.Now(), &svc.opts.Limits, r)
-	r.Reply(full)
+	r.Reply(why.line)
 	if r.part() {
-		r.Drain(s.loop.Now(), session.ServerFull)
+		r.Drain(s.loop.Now(), why.reason)
 	} else {
 		r.EOF(s.loop.Now()) // too many connections are closing to end this one in order
 	}
@@ -252,7 +250,7 @@ func (s *Server) tellRefusal(svc *service, remote netip.AddrPort, limit string) 
 	if !s.refusalLogged.due() {
 		return
 	}
-	s.log.Warn("connection refused: server full", "service", svc.name, "remote", remote.String(),
+	s.log.Warn("connection refused", "service", svc.name, "remote", remote.String(),
 		"limit", limit, "refused_so_far", total)
 }
 

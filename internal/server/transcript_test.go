@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net"
 	"path/filepath"
 	"slices"
@@ -82,6 +83,15 @@ type webSocket struct {
 }
 
 func (w webSocket) CloseWrite() error { return w.c.Close(websocket.StatusNormalClosure, "") }
+
+// Read treats the close code that follows a wrong token as an orderly end too.
+func (w webSocket) Read(b []byte) (int, error) {
+	n, err := w.Conn.Read(b)
+	if websocket.CloseStatus(err) == 4003 {
+		err = io.EOF
+	}
+	return n, err
+}
 
 func dialWebSocket(ctx context.Context, addr string) (net.Conn, error) {
 	c, _, err := websocket.Dial(ctx, "ws://"+addr+"/ws", nil) //nolint:bodyclose // it is the connection
@@ -197,6 +207,8 @@ func set(o *server.Options, name, value string) (err error) {
 		var n uint64
 		n, err = humanize.ParseBytes(value)
 		o.InboxBytes = int(n)
+	case "access-token":
+		o.Tokens = []string{value}
 	case "max-line":
 		o.MaxLine, err = strconv.Atoi(value)
 	case "max-conns":

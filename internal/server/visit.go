@@ -17,6 +17,8 @@ type peer interface {
 	session.Holder
 	Stop() // ends the session in order
 	Kill(r session.Reason)
+	Expel(r session.Reason, line string)
+	about() *visit
 	Name() string // the peer's name, or empty
 	Lines() int   // number of lines from the peer
 	Queued() int  // number of unsent bytes
@@ -36,6 +38,8 @@ type visit struct {
 	met    bool // the first bytes are checked
 }
 
+func (v *visit) about() *visit { return v }
+
 // member is a connection of the chat.
 type member struct {
 	room.Member
@@ -51,6 +55,7 @@ func (m *member) Receive(now time.Time, b []byte) {
 // Closing implements [loop.Peer].
 func (m *member) Closing() {
 	m.Member.Closing()
+	m.svc.server.remember(m)
 	m.part()
 }
 
@@ -79,7 +84,13 @@ func (a *adder) Stop() {
 	a.Touch()
 }
 
-// refused is a connection that the server has no room for. It gets a message and ends
+// Expel ends the session with the only error that the warm-up service has (S-4).
+func (a *adder) Expel(r session.Reason, _ string) {
+	a.Session.Expel(a.svc.server.loop.Now(), r, warmup.Error)
+	a.Touch()
+}
+
+// refused is a connection that the server does not admit. It gets a message and ends
 // in order (P-72).
 type refused struct {
 	session.Life

@@ -41,24 +41,25 @@ type command struct {
 	authorized bool // only after login (P-52)
 	gathers    bool // joins the messages before it; other commands publish these first
 	answers    bool // has no effect but its answer, so it does not run if nobody gets that
+	costly     bool // counts against the budget of the address (P-76)
 	run        func(s *Session, now time.Time, c proto.Command) Answer
 }
 
 var commands = [proto.NumVerbs]command{
 	proto.Unsupported: {run: (*Session).unsupported},
-	proto.Login:       {run: (*Session).login},
+	proto.Login:       {run: (*Session).login, costly: true},
 	proto.Msg:         {run: (*Session).msg, gathers: true},
 	proto.Privmsg:     {run: (*Session).privmsg, authorized: true},
-	proto.Users:       {run: (*Session).users, answers: true},
+	proto.Users:       {run: (*Session).users, answers: true, costly: true},
 	proto.Help:        {run: (*Session).help, answers: true},
 	proto.Sync:        {run: (*Session).sync},
 	proto.Async:       {run: (*Session).async},
 	proto.Inbox:       {run: (*Session).settle, answers: true},
 	proto.Joke:        {run: (*Session).joke, answers: true},
 	proto.StampLines:  {run: (*Session).stamp},
-	proto.History:     {run: (*Session).settle, answers: true},
-	proto.Token:       {run: (*Session).unsupported},
-	proto.Search:      {run: (*Session).settle, answers: true},
+	proto.History:     {run: (*Session).settle, answers: true, costly: true},
+	proto.Token:       {run: (*Session).unsupported}, // a member needs none
+	proto.Search:      {run: (*Session).settle, answers: true, costly: true},
 }
 
 // run runs one command; every command has exactly one answer (P-43). It reports false
@@ -71,6 +72,9 @@ func (s *Session) run(now time.Time, c proto.Command) (done bool) {
 	s.stats.Lines[c.Verb].Add(1)
 	switch {
 	case row.answers && s.broken:
+		return true
+	case row.costly && s.Guard != nil && !s.Guard.Affords(now):
+		s.Reply(proto.CmdTooManyRequests)
 		return true
 	case row.authorized && !s.authorized:
 		s.Reply(proto.MsgUnauthorized)
@@ -91,6 +95,8 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 	switch a.Kind {
 	case Join:
 		s.name = r.Name
+		s.Reply(s.behind)
+		s.behind = ""
 	case Rename:
 		s.renamed(a.Name, r.Err)
 	case Publish:
@@ -115,11 +121,18 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 func (s *Session) unsupported(time.Time, proto.Command) Answer { return say(proto.CmdUnsupported) }
 
 // login implements P-22 to P-27.
-func (s *Session) login(_ time.Time, c proto.Command) Answer {
+func (s *Session) login(now time.Time, c proto.Command) Answer {
 	if !proto.ValidName(c.Name) {
 		return say(s.loginAnswer(LoginBadName))
 	}
-	return ask(Ask{Kind: Rename, Name: string(c.Name)})
+	name := string(c.Name)
+	if s.Guard != nil {
+		if line := s.Guard.Banned(now, name); line != "" {
+			s.Expel(now, Banned, line)
+			return Answer{}
+		}
+	}
+	return ask(Ask{Kind: Rename, Name: name})
 }
 
 func (s *Session) renamed(name string, err error) {
@@ -248,7 +261,7 @@ func (s *Session) refusal(now time.Time) string {
 		return ""
 	}
 	if s.spam == nil {
-		s.spam = &spamWindow{rate: s.opts.SpamRate, block: s.opts.SpamBlock}
+		s.spam = &spamWindow{opts: s.opts}
 	}
 	left, began := s.spam.take(now)
 	if left == 0 {

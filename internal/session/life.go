@@ -62,7 +62,8 @@ type Life struct {
 	left     bool // the session is no longer a member
 	broken   bool // sending has failed
 	stopping bool
-	handled  int // number of lines
+	locked   bool // the peer still owes a token, and is not a member
+	handled  int  // number of lines
 
 	lines proto.Splitter
 
@@ -72,8 +73,8 @@ type Life struct {
 	reported int    // bytes reported to Memory
 
 	wrote time.Time // when the peer last took output; zero if nothing can be sent
-	// When the peer last sent a byte (P-70). After a failure, or in Lingering, when
-	// that began.
+	// When the peer last sent a byte (P-70). After a failure, in Lingering, or while
+	// locked, when that began.
 	since time.Time
 }
 
@@ -132,7 +133,7 @@ func (l *Life) feed(now time.Time, b []byte) bool {
 
 // listen restarts the idle timeout (P-70).
 func (l *Life) listen(now time.Time) {
-	if !l.broken {
+	if !l.broken && !l.locked {
 		l.since = now
 	}
 }
@@ -232,6 +233,15 @@ func (l *Life) Stop(now time.Time, r Reason) {
 	}
 }
 
+// Expel sends a last line behind the output, and ends the session in order. Lines that wait
+// have no effect (P-75).
+func (l *Life) Expel(now time.Time, r Reason, line string) {
+	if l.state < Draining {
+		l.Reply(line)
+		l.Drain(now, r)
+	}
+}
+
 // Kill ends the session at once.
 func (l *Life) Kill(r Reason) {
 	l.end(r)
@@ -287,6 +297,8 @@ func (l *Life) due() (at time.Time, r Reason) {
 		return at, r
 	case l.broken:
 		return l.since.Add(lastWords), Lost
+	case l.locked && l.state < Draining:
+		at, r = l.since.Add(tokenTime), NoToken
 	case l.state == Open && l.limits.IdleTimeout > 0:
 		at, r = l.since.Add(l.limits.IdleTimeout), Idle
 	}
@@ -304,6 +316,8 @@ func (l *Life) Timeout(now time.Time) {
 	case at.IsZero() || now.Before(at):
 	case r == SlowReader:
 		l.Disconnect(now)
+	case r == NoToken:
+		l.Expel(now, r, proto.CmdTokenRequired)
 	case r == Idle:
 		l.Drain(now, Idle)
 	default:
@@ -421,7 +435,7 @@ func (l *Life) leave() {
 		if !l.stopping { // after a stop, nobody gets newer messages
 			l.out.hearNoMore()
 		}
-		l.left = l.handler.Depart()
+		l.left = l.locked || l.handler.Depart()
 	}
 }
 

@@ -160,7 +160,7 @@ func TestNothingOldIsHeld(t *testing.T) {
 //
 // Rules: P-60
 func TestSpamWindowSharesMoments(t *testing.T) {
-	w := spamWindow{rate: 1_000_000, block: time.Second}
+	w := spamWindow{opts: &Options{SpamRate: 1_000_000, SpamBlock: time.Second}}
 	now := time.Now()
 	for range 1000 {
 		for range 1000 {
@@ -179,7 +179,7 @@ func TestSpamWindowSharesMoments(t *testing.T) {
 }
 
 func BenchmarkSpamWindow(b *testing.B) {
-	w := spamWindow{rate: 10, block: time.Second}
+	w := spamWindow{opts: &Options{SpamRate: 10, SpamBlock: time.Second}}
 	now := time.Now()
 	b.ReportAllocs()
 	for b.Loop() {

@@ -16,6 +16,9 @@ const (
 	Stopping          // the server stops (P-73)
 	NameLost          // another server of the cluster has given the name to somebody else
 	OverMemory        // the memory limit was passed, and this peer held most (P-74)
+	Kicked            // the operator ended the connection (P-75)
+	Banned            // the operator excludes the name or the address (P-75)
+	NoToken           // the peer presented no valid access token
 	ServerFull        // there was no place for the connection, so it had no session (P-72)
 	GameOver          // the client of the warm-up ended it (S-3)
 	numReasons
@@ -32,6 +35,9 @@ var reasonNames = [numReasons]string{
 	Stopping:   "server_stopping",
 	NameLost:   "name_lost",
 	OverMemory: "memory_limit",
+	Kicked:     "kicked",
+	Banned:     "banned",
+	NoToken:    "no_token",
 	ServerFull: "server_full",
 	GameOver:   "game_over",
 }

@@ -21,6 +21,7 @@ type Options struct {
 	InboxBytes int           // bytes of messages stored in an inbox (P-54)
 	CanSearch  bool          // the history can be searched
 	Jokes      []string      // at least one; printable ASCII, none empty (P-16)
+	Tokens     []string      // if there are any, a peer must present one
 }
 
 // Session is one peer. It begins with [Session.Init]. Then its driver calls its
@@ -29,6 +30,7 @@ type Session struct {
 	Life
 
 	// Fixed after construction.
+	Guard Guard // nil allows everything
 	room  Room
 	opts  *Options
 	stats *Stats
@@ -38,7 +40,9 @@ type Session struct {
 	inSync     bool // messages go to the inbox (P-41)
 	stamped    bool // messages are sent with their stamps
 
-	behind string // an answer that follows those of the messages being published
+	wrongTokens uint8
+
+	behind string // an answer that follows the reply to Publish or Join
 	asked  *Ask   // the request that the state Asking waits for, or nil
 
 	place *promise
@@ -49,11 +53,13 @@ type Session struct {
 }
 
 // Init begins the session of a new peer. It asks the room at once to let it join
-// (P-12).
+// (P-12), unless it needs a token first.
 func (s *Session) Init(now time.Time, room Room, opts *Options, stats *Stats) {
 	s.room, s.opts, s.stats = room, opts, stats
 	s.Life.Init(now, &opts.Limits, s)
-	s.ask(now, Ask{Kind: Join})
+	if s.locked = len(opts.Tokens) > 0; !s.locked {
+		s.ask(now, Ask{Kind: Join})
+	}
 }
 
 // Name returns the peer's present or last name.
@@ -165,7 +171,7 @@ func (s *Session) Receive(now time.Time, b []byte) {
 
 // Handle handles the next line, or the error that stands for it.
 func (s *Session) Handle(now time.Time, line []byte, err error) bool {
-	if err != nil || s.handled < 2 {
+	if err != nil || s.handled < 2 || s.locked {
 		if handled, ok := s.first(now, line, err); ok {
 			return handled
 		}
@@ -173,8 +179,8 @@ func (s *Session) Handle(now time.Time, line []byte, err error) bool {
 	return s.run(now, proto.ParseCommand(line))
 }
 
-// first handles lines that are too long, and a first line that comes from a browser
-// (P-17). ok is false for a command.
+// first handles lines that are too long, a first line that comes from a browser
+// (P-17), and lines before the token. ok is false for a command of a member.
 func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool) {
 	switch {
 	case s.handled == 1 && proto.EndsAsHTTP(s.lines.Refused()):
@@ -191,6 +197,8 @@ func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool
 		s.stats.Lines[proto.Unsupported].Add(1)
 		s.Reply(proto.CmdUnsupported)
 		s.Drain(now, HTTP)
+	case s.locked:
+		s.unlock(now, proto.ParseCommand(line))
 	default:
 		return false, false
 	}

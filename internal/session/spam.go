@@ -8,8 +8,7 @@ const spamPeriod = time.Second
 // spamWindow counts the messages of one connection and blocks it when there are too
 // many (P-60, P-61). It belongs to a session, which passes the time.
 type spamWindow struct {
-	rate  int           // maximum number of messages within spamPeriod
-	block time.Duration // block duration
+	opts *Options // a reload may change the rate and the block duration
 
 	// recent holds the times of the last period's messages. Messages of one read share
 	// an entry.
@@ -30,11 +29,11 @@ func (w *spamWindow) take(now time.Time) (left time.Duration, began bool) {
 		return left, false
 	}
 	w.forget(now.Add(-spamPeriod))
-	if w.count == w.rate {
-		w.until = now.Add(w.block)
+	if w.count >= w.opts.SpamRate {
+		w.until = now.Add(w.opts.SpamBlock)
 		w.recent.reset()
 		w.count = 0
-		return w.block, true
+		return w.opts.SpamBlock, true
 	}
 	w.add(now)
 	return 0, false

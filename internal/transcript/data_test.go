@@ -20,12 +20,13 @@ func TestIDsAreUnique(t *testing.T) {
 
 // Every rule that a few connections can show without waiting has a conversation. Others
 // need something else: several servers (P-27), time, memory or signals (P-70, P-71,
-// P-73, P-74). P-1 is about the port, P-90 and P-91 about another transport, and X-9
+// P-73, P-74, P-76), or an operator (P-75).
+// P-1 is about the port, P-90 and P-91 about another transport, and X-9
 // about a long stream.
 func TestEveryVisibleRuleIsShown(t *testing.T) {
 	hidden := map[proto.Rule]bool{
 		proto.P1: true, proto.P27: true, proto.P70: true, proto.P71: true,
-		proto.P73: true, proto.P74: true, proto.P90: true, proto.P91: true, proto.X9: true,
+		proto.P73: true, proto.P74: true, proto.P75: true, proto.P76: true, proto.P90: true, proto.P91: true, proto.X9: true,
 	}
 	shown := map[proto.Rule]bool{}
 	for _, c := range transcript.All() {

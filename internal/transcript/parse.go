@@ -164,7 +164,7 @@ func readDialect(c *Conversation, value string) error {
 
 // settings are the flags of a server that a conversation may ask for.
 var settings = []string{
-	"idle-timeout", "inbox-bytes", "inbox-limit", "max-conns", "max-conns-per-ip",
+	"access-token", "idle-timeout", "inbox-bytes", "inbox-limit", "max-conns", "max-conns-per-ip",
 	"max-line", "outbox-limit", "spam-block", "spam-rate", "write-timeout",
 }
 

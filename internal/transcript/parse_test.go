@@ -151,7 +151,7 @@ func TestParseErrors(t *testing.T) {
 		"rule twice":        {"-- one --\nrules: P-3 P-3\n", `x.txtar:2: rule P-3 comes twice`},
 		"bad service":       {header + "service: web\n", `x.txtar:4: service "web": it is "chat" or "sum"`},
 		"bad dialect":       {header + "dialect: course\n", `x.txtar:4: dialect "course": it can only be "parley"`},
-		"unknown setting":   {header + "server: spam=3\n", `x.txtar:4: a server has no setting "spam"; there are: fresh idle-timeout`},
+		"unknown setting":   {header + "server: spam=3\n", `x.txtar:4: a server has no setting "spam"; there are: fresh access-token`},
 		"empty setting":     {header + "server: spam-rate=\n", `x.txtar:4: setting "spam-rate" has no value`},
 
 		"unknown step":        {steps("dial a", "a shouts"), `x.txtar:6: unknown step "a shouts"`},

@@ -35,6 +35,7 @@ const (
 	policyViolated = 1008
 	tryAgainLater  = 1013
 	firstOfPrivate = 3000
+	unwelcome      = 4003 // ours, after HTTP's 403
 	lastOfPrivate  = 4999
 )
 

@@ -12,9 +12,12 @@ const (
 	Stopping                // the server stops
 	NotServed               // a slow reader, or one that was silent
 	Full                    // there was no room for it
+	Unwelcome               // kicked, banned, or without a token
 )
 
-var codes = map[Ending]int{Done: normalClosure, Stopping: goingAway, NotServed: policyViolated, Full: tryAgainLater}
+var codes = map[Ending]int{
+	Done: normalClosure, Stopping: goingAway, NotServed: policyViolated, Full: tryAgainLater, Unwelcome: unwelcome,
+}
 
 // socket answers a request for /ws.
 func (h *handler) socket(w http.ResponseWriter, r *http.Request) {

@@ -13,6 +13,7 @@ type Number struct {
 // The reasons for rules without checks.
 const (
 	webSocket = "The server's tests cover WebSocket, `parley check` does not."
+	operator  = "It depends on what an operator does. The server's tests cover it."
 	extension = "Extensions belong to parley. The server's tests cover them, `parley check` does not."
 )
 
@@ -56,15 +57,20 @@ func Numbers() []Number {
 			[]string{"silent-reader-stalls-nobody", "silent-reader-disconnected", "late-reader-loses-nothing"},
 			"The check sends 8 MiB, not 64. The system's buffers hide the server's (64 KiB, 128 KiB, 10 s), so the server's tests cover those.",
 		},
+		{"P-72", []string{"64"}, nil, operator},
 		{"P-73", []string{"0", "6 s"}, nil, "A check would have to stop a server that others may use. The server's tests cover it."},
 		{"P-74", []string{"1008"}, nil, "A check would have to fill the memory of a server that others may use. The server's tests cover it."},
+		{"P-75", []string{"403", "200 characters"}, nil, operator},
+		{"P-76", []string{"10 s"}, nil, operator},
 		{"P-90", []string{"16 KiB"}, nil, webSocket},
-		{"P-91", []string{"403", "1002", "1003", "1007", "1001", "1008", "1013", "20 s", "10 s"}, nil, webSocket},
+		{"P-91", []string{"403", "1002", "1003", "1007", "1001", "1008", "1013", "4003", "20 s", "10 s"}, nil, webSocket},
 		{"X-2", []string{"1", "2^53−1", "1970", "24 bytes", "0"}, nil, extension},
 		{"X-4", []string{"0"}, nil, extension},
 		{"X-5", []string{"100", "1,000", "0"}, nil, extension},
 		{"X-6", []string{"1 MiB", "0"}, nil, extension},
 		{"X-8", []string{"0"}, nil, extension},
 		{"X-10", []string{"100", "32", "20,000", "5 s"}, nil, extension},
+		{"X-12", []string{"16", "256"}, nil, operator},
+		{"X-13", []string{"30 s"}, nil, "The server's tests cover it with a simulated clock."},
 	}
 }

@@ -11,6 +11,7 @@ import { Session } from "./session.js";
 import { status } from "./status.js";
 import { local, tab } from "./store.js";
 import { toggle } from "./theme.js";
+import { TokenView } from "./token.js";
 import { WireView } from "./wireview.js";
 
 /**
@@ -34,6 +35,7 @@ session.wanted = tab.get("name");
 
 const text = byId("text", HTMLTextAreaElement);
 const login = new LoginView(session, chat, focusText);
+const token = new TokenView(session);
 const log = new LogView(chat, session, focusText);
 const conversations = new ConversationsView(chat, open);
 const people = new PeopleView(chat, (name) => {
@@ -87,7 +89,7 @@ byId("hide-wire").addEventListener("click", () => {
 });
 byId("theme").addEventListener("click", toggle);
 byId("retry").addEventListener("click", () => {
-  session.wake();
+  session.connect();
   focusText();
 });
 
@@ -115,6 +117,7 @@ function draw() {
   write(byId("status-seconds"), now.seconds > 0 ? ` ${now.seconds} s${now.state === "blocked" ? " left" : ""}` : "");
   byId("retry").hidden = session.link.state !== "waiting";
   login.draw();
+  token.draw();
   conversations.draw();
   people.draw();
   if (!document.hidden) log.draw();

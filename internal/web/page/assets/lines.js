@@ -19,6 +19,7 @@ export const client = [
   { kind: "history", form: /^history before (?<id>\d+)( \d+)?$/s, means: "give me messages from before number {id}", rules: "X-5" },
   { kind: "history", form: /^history since (?<id>\d+)( \d+)?$/s, means: "give me messages from after number {id}", rules: "X-5, X-8" },
   { kind: "search", form: /^search .+$/s, means: "find messages with these words", rules: "X-10" },
+  { kind: "token", form: /^token .+$/s, means: "here is the access token", rules: "X-12" },
 ];
 
 /** The lines of the server. The first form that matches a line applies. @type {Form[]} */
@@ -42,6 +43,10 @@ export const server = [
   { kind: "block", form: /^search (?<count>\d+)$/s, means: "found: {count:message}", rules: "X-10" },
   { kind: "supported", form: /^supported (?<words>.*)$/s, means: "the commands of this server", rules: "P-56" },
   { kind: "joke", form: /^joke (?<text>.*)$/s, means: "a joke", rules: "P-57" },
+  { kind: "tokenok", form: /^tokenok$/s, means: "the token is right: you are a member now", rules: "X-12" },
+  { kind: "unwelcome", form: /^cmderr (?<text>(kicked|banned)([ :].*)?|address not allowed)$/s, means: "the operator excludes you, and the server ends the connection", rules: "P-75" },
+  { kind: "unwelcome", form: /^cmderr (?<text>token required|wrong token|token needs TLS)$/s, means: "refused: this server needs the right access token, over TLS or loopback", rules: "X-12, X-13" },
+  { kind: "cmderr", form: /^cmderr (?<text>too many requests)$/s, means: "refused: your address has sent too many such commands; try again later", rules: "P-76" },
   { kind: "cmderr", form: /^cmderr (?<text>line too long)$/s, means: "refused: the line was longer than the server allows", rules: "P-8" },
   { kind: "cmderr", form: /^cmderr (?<text>server full)$/s, means: "the server is full and ends the connection", rules: "P-72" },
   { kind: "cmderr", form: /^cmderr (?<text>.*)$/s, means: "refused: the server does not know this command", rules: "P-30" },

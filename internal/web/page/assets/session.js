@@ -24,11 +24,13 @@ const reasons = {
 
 export class Session {
   /** @type {Link} */
-  link = { state: "connecting", until: 0, tries: 0, code: 0, refusal: "" };
+  link = { state: "connecting", until: 0, tries: 0, code: 0, refusal: "", farewell: "" };
   /** Are we connected and up to date? */
   ready = false;
   /** The name for each login, also after a lost connection. */
   wanted = "";
+  /** The access token, if the server has asked for one (X-12). */
+  token = "";
   /** The time of the next login, while the wanted name is in use. */
   nextLogin = 0;
   /** The commands that the server knows (X-1). @type {Set<string>} */
@@ -70,6 +72,7 @@ export class Session {
   /** @param {Link} link */
   #linkChanged(link) {
     this.link = link;
+    if (link.farewell.startsWith("banned")) this.wanted = ""; // the name may be the cause
     if (link.state === "open") this.#greet().catch(ignoreDisconnect);
     if (link.state === "waiting") {
       this.#stopLogins();
@@ -83,11 +86,12 @@ export class Session {
   async #greet() {
     this.#deferred = [];
     this.#chat.connected();
+    const token = this.token && this.#wire.request(`token ${this.token}`);
     const stamp = this.#wire.request("stamp");
     const login = this.wanted && this.#logIn(this.wanted);
     const users = this.loadPeople();
     const help = this.#wire.request("help");
-    await Promise.all([stamp, login, users, help, this.#catchUp()]);
+    await Promise.all([token, stamp, login, users, help, this.#catchUp()]);
     this.commands = new Set((await help).line.words);
     this.#wire.resetPauses();
     this.ready = true;
@@ -144,11 +148,12 @@ export class Session {
 
   async loadPeople() {
     const { line } = await this.#wire.request("users");
-    this.#chat.setPeople(line.words);
+    if (line.kind === "users") this.#chat.setPeople(line.words);
   }
 
   /** Connects now, or checks whether the connection still works. */
   wake() {
+    if (this.link.farewell) return;
     if (this.link.state === "waiting") this.#wire.connect();
     else if (this.ready) this.loadPeople().catch(ignoreDisconnect);
   }
@@ -189,7 +194,7 @@ export class Session {
     }
     const taken = line.text === "username already in use";
     // The server may not have noticed yet that our old connection is lost.
-    if (taken && name === this.wanted && !this.#chat.me.authorized) this.#logInLater();
+    if ((taken || line.text === "too many requests") && name === this.wanted && !this.#chat.me.authorized) this.#logInLater();
     return taken ? "This name is already in use." : `The login failed: ${line.text}.`;
   }
 

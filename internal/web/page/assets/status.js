@@ -11,6 +11,14 @@
 /** After this many failed tries the server counts as gone. */
 const gone = 3;
 
+/** The server's last lines, as users read them. Kicks and bans speak for themselves. @type {Record<string, string>} */
+const farewells = {
+  "address not allowed": "This server does not admit your address.",
+  "token required": "This server needs an access token.",
+  "wrong token": "The access token is wrong.",
+  "token needs TLS": "This server needs an access token, and accepts it only over HTTPS.",
+};
+
 /**
  * @param {Session} session
  * @param {Chat} chat
@@ -19,6 +27,7 @@ const gone = 3;
  */
 export function status({ link, ready, wanted, nextLogin }, { me, blocked }, now = performance.now()) {
   const seconds = (/** @type {number} */ until) => Math.max(1, Math.ceil((until - now) / 1000));
+  if (link.farewell) return { state: "refused", text: farewells[link.farewell] ?? `You were ${link.farewell}`, seconds: 0 };
   if (link.state === "waiting" && link.refusal) return { state: "refused", text: link.refusal, seconds: 0 };
   if (link.state === "waiting") return { ...lost(link), seconds: seconds(link.until) };
   if (link.state === "connecting" && link.tries > 0) return { state: "waiting", text: "reconnecting…", seconds: 0 };
@@ -35,5 +44,6 @@ function lost({ code, tries }) {
   if (code === 1013) return { state: "gone", text: "the server is full, next try in" };
   if (code === 1001) return { state: "gone", text: "the server was stopped, next try in" };
   if (tries >= gone) return { state: "gone", text: "the server does not answer, next try in" };
+  if (code === 1008) return { state: "waiting", text: "your connection was too slow, next try in" };
   return { state: "waiting", text: "reconnecting in" };
 }

@@ -1,5 +1,6 @@
 // The connection: a WebSocket that carries lines (P-90). It reconnects after each
-// loss. Every command has one answer, in order (P-43, P-83).
+// loss, unless the server does not want us (P-75).
+// Every command has one answer, in order (P-43, P-83).
 import { parse } from "./protocol.js";
 
 /** @typedef {import("./protocol.js").Line} Line */
@@ -8,7 +9,8 @@ import { parse } from "./protocol.js";
 /**
  * The state of the connection. While it waits, `until` is the time of the next try.
  * `refusal` is the server's reason if it refuses this page (P-91).
- * @typedef {{ state: "connecting" | "open" | "waiting", until: number, tries: number, code: number, refusal: string }} Link
+ * `farewell` is the text of its last line if we are unwelcome: then only the user tries again.
+ * @typedef {{ state: "connecting" | "open" | "waiting", until: number, tries: number, code: number, refusal: string, farewell: string }} Link
  */
 
 /**
@@ -66,6 +68,7 @@ export class Wire {
   /** Has the present connection been open? */
   #opened = false;
   #refusal = "";
+  #farewell = "";
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #retry;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -89,6 +92,7 @@ export class Wire {
   connect() {
     if (this.#socket) return;
     clearTimeout(this.#retry);
+    this.#farewell = "";
     this.#report("connecting");
     const socket = this.#network.connect(this.#url);
     this.#socket = socket;
@@ -119,7 +123,7 @@ export class Wire {
   request(line) {
     const socket = this.#socket;
     if (socket?.readyState !== 1) return Promise.reject(new Disconnected("not connected"));
-    this.#listener.trace("out", line);
+    this.#listener.trace("out", line.replace(/^token .*/, "token ********"));
     socket.send(line);
     return new Promise((resolve, reject) => {
       this.#pending.push({ resolve, reject });
@@ -142,7 +146,12 @@ export class Wire {
     if (lines.at(-1) === "") lines.pop();
     for (const line of lines) {
       this.#listener.trace("in", line);
-      this.#take(parse(line));
+      const parsed = parse(line);
+      if (parsed.kind === "unwelcome") {
+        this.#farewell = parsed.text;
+        return this.disconnect(parsed.text);
+      }
+      this.#take(parsed);
     }
     this.#setTimeout(this.#pending.length > 0);
   }
@@ -179,6 +188,7 @@ export class Wire {
     this.#setTimeout(false);
     this.#listener.trace("note", `connection lost${code ? `, code ${code}` : ""}${reason ? `: ${reason}` : ""}`);
     for (const { reject } of this.#pending.splice(0)) reject(new Disconnected("connection lost"));
+    if (this.#farewell) return this.#report("waiting");
     this.#wait(pauseAfter(this.#tries++));
     if (!this.#opened) this.#checkRefusal();
   }
@@ -206,6 +216,6 @@ export class Wire {
   /** @param {Link["state"]} state */
   #report(state) {
     const until = state === "waiting" ? this.#until : 0;
-    this.#listener.link({ state, until, tries: this.#tries, code: this.#code, refusal: this.#refusal });
+    this.#listener.link({ state, until, tries: this.#tries, code: this.#code, refusal: this.#refusal, farewell: this.#farewell });
   }
 }

@@ -378,3 +378,29 @@ test("the page ignores the reason for the refusal of an earlier try", async () =
   socket.open();
   assert.equal(session.link.refusal, "");
 });
+
+for (const [last, shown] of [
+  ["kicked: too loud", "You were kicked: too loud"],
+  ["banned until 2027-01-31T12:00:00Z", "You were banned until 2027-01-31T12:00:00Z"],
+  ["wrong token", "The access token is wrong."],
+]) {
+  test(`after "${last}" only the user reconnects (P-75, X-13)`, async () => {
+    await greet(["history 0"]);
+    const ended = socket;
+    await socket.receive(`cmderr ${last}`);
+    mock.timers.tick(3_600_000);
+    session.wake();
+    assert.equal(socket, ended);
+    assert.equal(status(session, chat).text, shown);
+    session.connect();
+    await greet(["history 0"]);
+    assert.equal(status(session, chat).state, "anonymous");
+  });
+}
+
+test("a refused request does not empty the list of people (P-76)", async () => {
+  await greet(["history 0"]);
+  session.wake();
+  await socket.receive("cmderr too many requests");
+  assert.deepEqual(chat.people, ["Anonymous7"]);
+});

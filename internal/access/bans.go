@@ -1,0 +1,137 @@
+package access
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"regexp"
+	"slices"
+	"time"
+
+	"parley/proto"
+)
+
+// Target is a name or a network. The zero value matches nobody.
+type Target struct {
+	name    string
+	network netip.Prefix
+}
+
+// UnmarshalText accepts a name, a network, or an address, which stands for its [Source].
+func (t *Target) UnmarshalText(text []byte) (err error) {
+	*t = Target{}
+	if proto.ValidName(text) {
+		t.name = string(text)
+	} else if ip, bad := netip.ParseAddr(string(text)); bad == nil {
+		t.network = Source(ip)
+	} else if t.network, err = parseNetwork(string(text)); err != nil {
+		return fmt.Errorf("%q is not a name, an address without a port, or a network such as 192.0.2.0/24", text)
+	}
+	return nil
+}
+
+// MarshalText implements [encoding.TextMarshaler].
+func (t Target) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+func (t Target) String() string {
+	if t.network.IsValid() {
+		return t.network.String()
+	}
+	return t.name
+}
+
+// Matches reports whether t means a client with this name and address.
+func (t Target) Matches(name string, ip netip.Addr) bool {
+	return name != "" && name == t.name || t.network.Contains(plain(ip))
+}
+
+// Reason is the operator's explanation of a kick or a ban, which the client gets (P-75).
+type Reason string
+
+var reasonForm = regexp.MustCompile(`^[ -~]{0,200}$`)
+
+// UnmarshalText accepts only what a server may send (P-16).
+func (r *Reason) UnmarshalText(text []byte) error {
+	if !reasonForm.Match(text) {
+		return errors.New("a reason has at most 200 printable ASCII characters, because some clients can read no others")
+	}
+	*r = Reason(text)
+	return nil
+}
+
+// Ban excludes a name or a network.
+type Ban struct {
+	Target Target    `json:"target"`
+	Until  time.Time `json:"until,omitzero"` // zero is for ever
+	Reason Reason    `json:"reason,omitempty"`
+}
+
+// End returns the end of the ban as clients read it, or nothing.
+func (b Ban) End() string {
+	if b.Until.IsZero() {
+		return ""
+	}
+	return b.Until.UTC().Format(time.RFC3339)
+}
+
+// Line returns the last line for a banned client (P-75).
+func (b Ban) Line() string { return proto.WithDetails(proto.CmdBanned, b.End(), string(b.Reason)) }
+
+func (b Ban) expired(now time.Time) bool { return !b.Until.IsZero() && !now.Before(b.Until) }
+
+// Bans is a list of bans. Its methods never change it, so goroutines may share one.
+type Bans []Ban
+
+// Line returns the last line for a client with this name and address, or nothing if it is not
+// banned. The name may be empty.
+func (all Bans) Line(now time.Time, name string, ip netip.Addr) string {
+	for _, b := range all {
+		if b.Target.Matches(name, ip) && !b.expired(now) {
+			return b.Line()
+		}
+	}
+	return ""
+}
+
+// At returns the bans that have not expired.
+func (all Bans) At(now time.Time) Bans {
+	return slices.DeleteFunc(append(Bans{}, all...), func(b Ban) bool { return b.expired(now) })
+}
+
+// Without returns the bans of all other targets.
+func (all Bans) Without(t Target) Bans {
+	return slices.DeleteFunc(slices.Clone(all), func(b Ban) bool { return b.Target == t })
+}
+
+// OpenBans returns the bans in a file. It creates a missing file, so that a wrong path shows
+// before the first ban.
+func OpenBans(file string) (all Bans, err error) {
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, Bans{}.Save(file)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(text, &all); err != nil {
+		return nil, fmt.Errorf("%s: %w; repair the file, or delete it to lift all bans", file, err)
+	}
+	return all, nil
+}
+
+// Save replaces a file. After a crash, it has either the old bans or the new ones.
+func (all Bans) Save(file string) error {
+	f, err := os.OpenFile(file+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	out := json.NewEncoder(f)
+	out.SetIndent("", "  ")
+	if err := errors.Join(out.Encode(all), f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	return os.Rename(f.Name(), file)
+}

@@ -1,0 +1,82 @@
+package server
+
+import (
+	"net/netip"
+	"time"
+
+	"parley/internal/access"
+	"parley/internal/session"
+	"parley/internal/warmup"
+	"parley/proto"
+)
+
+// openGate prepares everything that decides who gets in.
+func (s *Server) openGate(opts Options) (err error) {
+	s.gate, s.maxVisits = newGate(s.maxConns(opts.MaxConns), opts.Admission), visitFiles()
+	if s.bansFile = opts.Bans; s.bansFile == "" {
+		return nil
+	}
+	if s.bans, err = access.OpenBans(s.bansFile); err != nil {
+		return &OptionError{"bans", err.Error()}
+	}
+	return nil
+}
+
+// refusal is why a connection gets no session.
+type refusal struct {
+	limit  string // in the log
+	reason session.Reason
+	line   string // for a client of the chat
+}
+
+// refusal returns why p is not taken.
+func (p *place) refusal() refusal {
+	if p.limit == notAllowed {
+		return refusal{p.limit, session.Banned, proto.CmdNotAllowed}
+	}
+	return refusal{p.limit, session.ServerFull, proto.CmdServerFull}
+}
+
+// objection returns why a connection gets no session, if there is a reason. The loop calls it.
+// So no ban or reload can come between this check and the session, and a TLS client can read why.
+func (s *Server) objection(svc *service, ip netip.Addr, at place) (why refusal, objects bool) {
+	switch ban := s.bans.Line(s.loop.Now(), "", ip); {
+	case ban != "":
+		return refusal{"banned", session.Banned, ban}, true
+	case !at.taken:
+		return at.refusal(), true
+	case !s.gate.allows(ip):
+		return refusal{notAllowed, session.Banned, proto.CmdNotAllowed}, true
+	case len(svc.opts.Tokens) > 0 && !svc.adds() && svc.secure == nil && !ip.IsLoopback():
+		return refusal{"token_needs_tls", session.NoToken, proto.CmdTokenNeedsTLS}, true
+	}
+	return why, false
+}
+
+// adds reports whether svc is the warm-up service.
+func (svc *service) adds() bool { return svc.name == "sum" }
+
+// phrase puts a refusal into the words of the service (S-4).
+func (svc *service) phrase(why refusal) refusal {
+	if svc.adds() {
+		why.line = warmup.Error
+	}
+	return why
+}
+
+// Affords implements [session.Guard].
+func (v *visit) Affords(now time.Time) bool {
+	s := v.svc.server
+	if s.gate.affords(now, v.remote.Addr()) {
+		return true
+	}
+	if total := s.overBudget.Add(1); s.budgetLogged.due() {
+		s.log.Warn("command refused: its address exceeds --request-rate", "remote", v.remote.String(), "refused_so_far", total)
+	}
+	return false
+}
+
+// Banned implements [session.Guard].
+func (v *visit) Banned(now time.Time, name string) string {
+	return v.svc.server.bans.Line(now, name, v.remote.Addr())
+}

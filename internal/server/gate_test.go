@@ -1,0 +1,56 @@
+package server
+
+import (
+	"crypto/tls"
+	"net/netip"
+	"testing"
+
+	"parley/internal/loop"
+	"parley/proto"
+)
+
+// Rules: P-72, P-75
+func TestAdmission(t *testing.T) {
+	rules := Admission{MaxConnsPerIP: 1}
+	rules.Allow.Set("192.0.2.0/24, 2001:db8::/32")
+	rules.Deny.Set("192.0.2.66")
+	rules.Exempt.Set("192.0.2.64/26")
+	g := newGate(0, rules)
+	var places []place
+	for _, tt := range [][2]string{
+		{"198.51.100.1", notAllowed},
+		{"::ffff:192.0.2.66", notAllowed},
+		{"192.0.2.1", ""},
+		{"::ffff:192.0.2.1", "per_address"},
+		{"192.0.2.65", ""},
+		{"192.0.2.65", ""},
+		{"2001:db8::1", ""},
+		{"2001:db8::2", "per_address"},
+		{"2001:db8:0:1::1", ""},
+	} {
+		p := g.enter(netip.MustParseAddr(tt[0]), false)
+		if places = append(places, p); p.limit != tt[1] {
+			t.Errorf("%s meets the limit %q, want %q", tt[0], p.limit, tt[1])
+		}
+	}
+	for _, p := range places {
+		p.leave()
+	}
+	if len(g.byIP) > 0 {
+		t.Errorf("left over: %v", g.byIP)
+	}
+}
+
+// Rules: X-13
+func TestTokenNeedsTLS(t *testing.T) {
+	s := &Server{loop: new(loop.Loop), gate: newGate(0, Admission{})}
+	s.sessions.Tokens = []string{"open-sesame-0123"}
+	plain, secure := s.chat("chat", "", ""), s.chat("tls", "", "")
+	secure.secure = new(tls.Config)
+	far := netip.MustParseAddr("192.0.2.1")
+	for svc, want := range map[*service]string{plain: proto.CmdTokenNeedsTLS, secure: "", s.sum(""): ""} {
+		if why, _ := s.objection(svc, far, s.gate.enter(far, false)); why.line != want {
+			t.Errorf("%s: got %q, want %q", svc.name, why.line, want)
+		}
+	}
+}

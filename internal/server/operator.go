@@ -1,0 +1,148 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"parley/internal/access"
+	"parley/internal/control"
+	"parley/internal/session"
+	"parley/proto"
+)
+
+const (
+	// few is how many connections a kick or a ban may end without a confirmation. A whole class
+	// may share one address.
+	few = 5
+	// maxEnded is the number of ended sessions that the server remembers, at least.
+	maxEnded = 1000
+)
+
+// Operate runs who, why, kick, ban, unban or bans of parley admin. Calls must not overlap.
+func (s *Server) Operate(r control.Request) (reply control.Reply) {
+	var bans access.Bans
+	s.loop.Do(func() {
+		s.bans = s.bans.At(s.loop.Now())
+		reply = s.operate(r)
+		bans = s.bans
+	})
+	switch {
+	case reply.Error != "" || r.Command != "ban" && r.Command != "unban":
+	case s.bansFile != "":
+		if err := bans.Save(s.bansFile); err != nil {
+			reply.Warning = fmt.Sprintf("this change ends with a restart, because the server cannot store it: %v", err)
+		}
+	case r.Command == "ban":
+		reply.Warning = "this ban ends with a restart; to store bans, start the server with --bans FILE"
+	}
+	return reply
+}
+
+// operate is the part of Operate that runs in the loop.
+func (s *Server) operate(r control.Request) control.Reply {
+	switch r.Command {
+	case "who":
+		return control.Reply{Sessions: describeAll(s.present())}
+	case "why":
+		return s.why(r.Target)
+	case "kick":
+		return s.kick(r)
+	case "ban":
+		return s.ban(r)
+	case "unban":
+		return s.unban(r.Target)
+	case "bans":
+		return control.Reply{Bans: s.bans}
+	}
+	return failure("the server does not know the command %q; restart it with this version of parley", r.Command)
+}
+
+func failure(format string, args ...any) control.Reply {
+	return control.Reply{Error: fmt.Sprintf(format, args...)}
+}
+
+// present returns the sessions that have not begun to end, in order of connecting.
+func (s *Server) present() []peer {
+	all := slices.SortedFunc(maps.Keys(s.peers), func(a, b peer) int { return cmp.Compare(a.about().id, b.about().id) })
+	return slices.DeleteFunc(all, func(p peer) bool { return p.State() >= session.Draining })
+}
+
+func describe(p peer) control.Session {
+	v := p.about()
+	return control.Session{ID: v.id, Name: p.Name(), Address: v.remote.Addr(), Service: v.svc.name, Lines: p.Lines(), Began: v.began}
+}
+
+func describeAll(peers []peer) []control.Session {
+	all := make([]control.Session, len(peers))
+	for i, p := range peers {
+		all[i] = describe(p)
+	}
+	return all
+}
+
+// remember notes the end of a session, before its client can see it.
+func (s *Server) remember(p peer) {
+	if len(s.ended) == 2*maxEnded {
+		s.ended = slices.Delete(s.ended, 0, maxEnded)
+	}
+	past := describe(p)
+	past.Ended, past.Reason = s.loop.Now(), p.Reason().String()
+	s.ended = append(s.ended, past)
+}
+
+func (s *Server) why(t access.Target) control.Reply {
+	for _, past := range slices.Backward(s.ended) {
+		if t.Matches(past.Name, past.Address) {
+			return control.Reply{Sessions: []control.Session{past}}
+		}
+	}
+	return failure("%s is not among the last %d connections that have ended; the log has older ones", t, maxEnded)
+}
+
+// expel ends the sessions of a request's target with a last line (P-75).
+func (s *Server) expel(r control.Request, reason session.Reason, line string) control.Reply {
+	hit := slices.DeleteFunc(s.present(), func(p peer) bool { return !r.Target.Matches(p.Name(), p.about().remote.Addr()) })
+	if len(hit) > few && !r.Yes {
+		return failure("%s has %d connections, which may be different people; add --yes to end them all", r.Target, len(hit))
+	}
+	for _, p := range hit {
+		p.Expel(reason, line)
+	}
+	return control.Reply{Sessions: describeAll(hit)}
+}
+
+func (s *Server) kick(r control.Request) control.Reply {
+	reply := s.expel(r, session.Kicked, proto.WithDetails(proto.CmdKicked, "", string(r.Reason)))
+	if reply.Error == "" && len(reply.Sessions) == 0 {
+		return failure("%s is not connected to this server; see parley admin who", r.Target)
+	}
+	return reply
+}
+
+func (s *Server) ban(r control.Request) control.Reply {
+	if r.Target == (access.Target{}) || r.For < 0 {
+		return failure("a ban needs a target, and a duration that is not negative")
+	}
+	ban := access.Ban{Target: r.Target, Reason: r.Reason}
+	if r.For > 0 {
+		ban.Until = s.loop.Now().Add(r.For).Truncate(time.Second).UTC()
+	}
+	reply := s.expel(r, session.Banned, ban.Line())
+	if reply.Error == "" {
+		s.bans = append(s.bans.Without(r.Target), ban)
+		reply.Bans = access.Bans{ban}
+	}
+	return reply
+}
+
+func (s *Server) unban(t access.Target) control.Reply {
+	rest := s.bans.Without(t)
+	if len(rest) == len(s.bans) {
+		return failure("there is no ban of %s; see parley admin bans", t)
+	}
+	s.bans = rest
+	return control.Reply{Bans: rest}
+}

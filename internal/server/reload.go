@@ -1,0 +1,59 @@
+package server
+
+import (
+	"bytes"
+
+	"parley/internal/session"
+	"parley/proto"
+)
+
+// Reloadable has the names of the options that [Server.Reload] applies.
+var Reloadable = []string{
+	"jokes", "spam-rate", "spam-block", "idle-timeout", "inbox-limit", "inbox-bytes", "access-token",
+	"max-conns", "max-conns-per-ip", "connect-rate", "request-rate", "exempt", "allow", "deny",
+}
+
+// Reload applies the [Reloadable] options, and reads the certificate's files again. It disconnects
+// clients whose address is no longer allowed, and reports whether the certificate is new. After an
+// error, which is an [*OptionError], nothing has changed.
+func (s *Server) Reload(opts Options) (renewed bool, err error) {
+	if err := opts.Validate(); err != nil {
+		return false, err
+	}
+	if c := s.certificate; c != nil && c.certFile != "" {
+		before := c.current.Load()
+		if err := c.load(); err != nil {
+			return false, &OptionError{"tls-cert", err.Error()}
+		}
+		renewed = !bytes.Equal(before.Leaf.Raw, c.current.Load().Leaf.Raw)
+	}
+	s.loop.Do(func() {
+		s.gate.set(s.maxConns(opts.MaxConns), opts.Admission)
+		for _, svc := range s.services {
+			svc.reload(opts)
+		}
+		for p := range s.peers {
+			if !s.gate.allows(p.about().remote.Addr()) {
+				p.Expel(session.Banned, proto.CmdNotAllowed)
+			}
+			p.Touch() // its deadline may be earlier now
+		}
+	})
+	return renewed, nil
+}
+
+// reload changes the options that the sessions of a service share. The loop calls it.
+func (svc *service) reload(opts Options) {
+	if svc.private {
+		return
+	}
+	o := &svc.opts
+	o.Jokes, o.Tokens = opts.Jokes, opts.Tokens
+	o.SpamRate, o.SpamBlock = opts.SpamRate, opts.SpamBlock
+	o.InboxLimit, o.InboxBytes = opts.InboxLimit, opts.InboxBytes
+	if svc.http == nil {
+		o.IdleTimeout = opts.IdleTimeout
+	} else {
+		svc.visits.set(svc.server.maxVisits, opts.forPage())
+	}
+}

@@ -1,0 +1,59 @@
+package session
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"time"
+
+	"parley/proto"
+)
+
+// A peer has so many tries and so much time to present a token.
+const (
+	tokenTries = 3
+	tokenTime  = 30 * time.Second
+)
+
+// Guard knows what outlasts a connection: bans, and the budget of the peer's address.
+type Guard interface {
+	// Affords counts a costly command, and reports whether it may run (P-76).
+	Affords(now time.Time) bool
+	// Banned returns the last line for a peer that asks for a banned name, or nothing (P-75).
+	Banned(now time.Time, name string) (line string)
+}
+
+// Expel is [Life.Expel]. The last line does not wait for a query of the history.
+func (s *Session) Expel(now time.Time, r Reason, line string) {
+	if s.state == Asking && s.place != nil {
+		s.out.withdraw(s.place, s.limits)
+	}
+	s.Life.Expel(now, r, line)
+}
+
+// unlock handles a command of a peer that still owes a token.
+func (s *Session) unlock(now time.Time, c proto.Command) {
+	s.stats.Lines[c.Verb].Add(1)
+	switch {
+	case c.Verb != proto.Token:
+		s.Reply(proto.CmdTokenRequired)
+	case isAmong(c.Text, s.opts.Tokens):
+		s.locked, s.behind = false, proto.TokenOK
+		s.listen(now)
+		s.ask(now, Ask{Kind: Join})
+	case s.wrongTokens < tokenTries-1:
+		s.wrongTokens++
+		s.Reply(proto.CmdWrongToken)
+	default:
+		s.Expel(now, NoToken, proto.CmdWrongToken)
+	}
+}
+
+// isAmong compares hashes, so that its time does not show how close a guess or its length is.
+func isAmong(guess []byte, tokens []string) bool {
+	got, found := sha256.Sum256(guess), 0
+	for _, token := range tokens {
+		want := sha256.Sum256([]byte(token))
+		found |= subtle.ConstantTimeCompare(got[:], want[:])
+	}
+	return found == 1
+}

@@ -1,0 +1,45 @@
+package session_test
+
+import (
+	"testing"
+	"time"
+
+	"parley/internal/session"
+	"parley/proto"
+)
+
+// Other lines do not extend the time for a token.
+//
+// Rules: X-13
+func TestTimeForToken(t *testing.T) {
+	r := newRoom(t)
+	r.opts.Tokens = []string{"new", "old"}
+	late, prompt := r.join(), r.join()
+	r.pass(20 * time.Second)
+	late.expect("help\n", "cmderr token required")
+	prompt.expect("token old\n", "tokenok")
+	late.timeout(10 * time.Second)
+	late.expect("token new\n", "cmderr token required")
+	late.ends(session.Lingering, session.NoToken)
+	if len(late.asked) > 0 {
+		t.Errorf("without a token, a session has asked its room: %v", late.asked)
+	}
+	prompt.timeout(time.Hour - 10*time.Second)
+}
+
+// The last line replaces an answer that is not ready.
+//
+// Rules: P-75
+func TestExpelWhileAsking(t *testing.T) {
+	for command, kind := range map[string]session.Kind{"history": session.Page, "login eve": session.Rename, "msg hi": session.Publish} {
+		r := newRoom(t)
+		r.instead = func(a session.Ask) (session.Reply, bool, bool) { return session.Reply{}, false, a.Kind == kind }
+		p := r.join()
+		p.send("sync\n" + command + "\nhelp\n")
+		p.Expel(r.now, session.Kicked, proto.CmdKicked)
+		p.Expel(r.now, session.Banned, proto.CmdBanned)
+		p.Replied(r.now, session.Reply{})
+		p.expect("", "modeok", "cmderr kicked")
+		p.ends(session.Lingering, session.Kicked)
+	}
+}
