@@ -182,6 +182,27 @@ linters:
             - {pkg: parley, desc: "the menu is an ordinary user of the public client"}
             - &plain {pkg: github.com, desc: "the menu is a plain reader and writer, no terminal library, so that a program can drive it"}
             - {pkg: golang.org, desc: "the menu is a plain reader and writer, no terminal library, so that a program can drive it"}
+        uplink-has-no-display:
+          list-mode: strict
+          files: ["${base-path}/internal/chat/uplink/**", "!$test"]
+          allow: [$gostd, parley/proto$, parley/client$]
+          deny:
+            - {pkg: parley, desc: "the uplink is an ordinary user of the public client, for scripts and people alike"}
+            - *module
+            - *x
+        chat-has-no-display:
+          list-mode: strict
+          files: ["${base-path}/internal/chat/*.go", "!$test"]
+          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat/uplink$, github.com/charmbracelet/x/ansi$, golang.org/x/sys/unix$]
+          deny:
+            - {pkg: parley, desc: "conversations and commands are the same for every display and every server"}
+        displays-show-a-chat:
+          list-mode: strict
+          files: ["${base-path}/internal/chat/screen/**", "${base-path}/internal/chat/plain/**", "!$test"]
+          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat$, parley/internal/chat/uplink$, parley/internal/explain$, parley/internal/rules$, charm.land/bubbletea/v2$, github.com/charmbracelet/colorprofile$, github.com/charmbracelet/x/ansi$, github.com/ergochat/readline$, golang.org/x/term$]
+          deny:
+            - {pkg: parley, desc: "a display knows neither a server nor the other display"}
+            - {pkg: charm.land, desc: "lipgloss and bubbles would run tmux at the start of every subcommand (decision 36)"}
         warmup-stands-alone:
           list-mode: strict
           files: ["${base-path}/internal/warmup/**", "!$test"]

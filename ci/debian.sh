@@ -24,6 +24,7 @@ need nc netcat-openbsd      # a student's conversation with the server
 need gcc gcc libc6-dev      # links the race detector
 need xmllint libxml2-utils  # validates JUnit reports
 need strace strace          # compares the answers of the history with its syncs
+need tmux tmux              # a second terminal for the chat
 need tshark tshark           # captures and the dissector are held to it
 need luac5.4 lua5.4          # newer versions of Wireshark have this Lua
 need node nodejs            # checks the page

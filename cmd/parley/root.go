@@ -95,6 +95,7 @@ func newRoot(w world) *cobra.Command {
 		Long: `parley is a chat server with a line protocol that you can type into nc. The same
 program has clients, tools, and a checker for other people's programs.`,
 		Example: `  parley serve          start a server on this machine
+  parley chat           chat on the whole terminal
   parley menu           chat with a numbered menu
   nc 127.0.0.1 1300     chat without a client; type: msg hello`,
 		Version:       buildVersion(),
@@ -105,7 +106,7 @@ program has clients, tools, and a checker for other people's programs.`,
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Chat:", []*cobra.Command{newServe(w), newMenu(w)}},
+		{"Chat:", []*cobra.Command{newServe(w), newChat(w), newMenu(w), newSend(w), newListen(w)}},
 		{"Check:", []*cobra.Command{newCheck(w), newGrade(w), newTap(w), newReplay(w), newDoctor(w), newZoo(w)}},
 		{"Course:", []*cobra.Command{newCourse(w), newSum(w)}},
 		{"Operate:", []*cobra.Command{newAdmin(w), newLoad(w), newHistory(w), newCluster(w)}},

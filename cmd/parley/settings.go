@@ -73,13 +73,25 @@ func (s *settings) applyEnv(environ []string) error {
 // applyFile sets the flags that are not set yet. The keys of the TOML file are the names
 // of flags.
 func (s *settings) applyFile(path string) error {
-	var values map[string]any
+	values, err := readSettings(path)
+	if err != nil {
+		return err
+	}
+	return s.applyValues(path, values)
+}
+
+func readSettings(path string) (values map[string]any, err error) {
 	if _, err := toml.DecodeFile(path, &values); err != nil {
 		if syntax, ok := errors.AsType[toml.ParseError](err); ok {
-			return usagef("--config: %s line %d: %s", path, syntax.Position.Line, syntax.Message)
+			return nil, usagef("--config: %s line %d: %s", path, syntax.Position.Line, syntax.Message)
 		}
-		return usagef("--config: %w", err)
+		return nil, usagef("--config: %w", err)
 	}
+	return values, nil
+}
+
+// applyValues sets the flags that are not set yet to the values from the file at path.
+func (s *settings) applyValues(path string, values map[string]any) error {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		f := s.lookup(key)
 		if f == nil || key == configFlag {

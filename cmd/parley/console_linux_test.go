@@ -1,0 +1,107 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"sync"
+	"testing"
+
+	"github.com/charmbracelet/x/vt"
+	"github.com/creack/pty"
+	"golang.org/x/sys/unix"
+)
+
+// console is parley in a pseudo-terminal, with an emulator that shows its screen.
+type console struct {
+	t       *testing.T
+	program *exec.Cmd
+	pty     *os.File
+
+	mu     sync.Mutex // guards the rest
+	screen *vt.Emulator
+	output bytes.Buffer
+}
+
+// newConsole starts parley with 110 columns and 24 rows. setting is a variable and its value.
+func newConsole(t *testing.T, setting string, args ...string) *console {
+	t.Helper()
+	c := &console{t: t, program: exec.Command("parley", args...), screen: vt.NewEmulator(110, 24)}
+	c.program.Env = []string{"TERM=xterm-256color", setting}
+	var err error
+	if c.pty, err = pty.StartWithSize(c.program, &pty.Winsize{Cols: 110, Rows: 24}); err != nil {
+		t.Fatal(err)
+	}
+	var copying sync.WaitGroup
+	copying.Go(func() { io.Copy(c, c.pty) })
+	copying.Go(func() { io.Copy(c.pty, c.screen) }) // answers to queries
+	t.Cleanup(func() {
+		c.program.Process.Kill()
+		c.program.Wait()
+		c.screen.InputPipe().(io.Closer).Close()
+		copying.Wait()
+		c.pty.Close()
+		if _, report, found := bytes.Cut(c.output.Bytes(), []byte("DATA RACE")); found {
+			t.Errorf("data race: %.4000s", report)
+		}
+	})
+	return c
+}
+
+func (c *console) Write(b []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.output.Write(b)
+	return c.screen.Write(b)
+}
+
+func (c *console) press(keys string) { c.pty.WriteString(keys) }
+
+func (c *console) resize(columns, rows int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.screen.Resize(columns, rows)
+	pty.Setsize(c.pty, &pty.Winsize{Cols: uint16(columns), Rows: uint16(rows)})
+}
+
+func (c *console) await(what string, come func() bool) {
+	c.t.Helper()
+	until(c.t, what, func() (bool, string) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return come(), fmt.Sprintf("%s\nafter %q", c.screen, c.output.Bytes()[max(c.output.Len()-500, 0):])
+	})
+}
+
+// shows waits until the screen matches a regular expression.
+func (c *console) shows(pattern string) {
+	c.t.Helper()
+	want := regexp.MustCompile(pattern)
+	c.await(pattern, func() bool { return want.MatchString(c.screen.String()) })
+}
+
+// wrote reports whether the output so far matches a regular expression.
+func (c *console) wrote(pattern string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return regexp.MustCompile(pattern).Match(c.output.Bytes())
+}
+
+// isNormal reports whether the terminal is as a shell expects it. It is a condition for await.
+func (c *console) isNormal() bool {
+	modes, err := unix.IoctlGetTermios(int(c.pty.Fd()), unix.TCGETS)
+	// Unlike terminals, the emulator hides the cursor for each of its two screens separately.
+	hidden := bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?25l")) > bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?25h"))
+	return err == nil && modes.Lflag&unix.ECHO != 0 && !c.screen.IsAltScreen() && !hidden
+}
+
+func (c *console) exits(code int) {
+	c.t.Helper()
+	c.await("a restored terminal", c.isNormal)
+	if err := c.program.Wait(); c.program.ProcessState.ExitCode() != code {
+		c.t.Errorf("got %v, want exit code %d", err, code)
+	}
+}

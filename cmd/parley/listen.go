@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/spf13/cobra"
+
+	"parley/client"
+	"parley/internal/chat"
+	"parley/internal/chat/uplink"
+	"parley/proto"
+)
+
+func newListen(w world) *cobra.Command {
+	var f uplinkFlags
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "listen [NAME@]HOST[:PORT]",
+		Short: "Print messages for a script",
+		Long: `listen prints each message as one line, until you stop it. If the connection ends, it
+reconnects and prints the public messages that it has missed. Notes go to standard error.`,
+		Example: `  parley listen localhost
+  parley listen bot@localhost --json`,
+		Args: takes(1, "HOST"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			format := func(m client.Message) string { return chat.NewEntry(chat.Heard, m).String() }
+			if asJSON {
+				format = messageJSON
+			}
+			return f.withUplink(cmd.Context(), args[0], func(_ context.Context, u *uplink.Uplink) error {
+				return printMessages(w, u, format)
+			})
+		},
+	}
+	f.register(cmd.Flags())
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print each message as a JSON object")
+	return cmd
+}
+
+func printMessages(w world, u *uplink.Uplink, format func(client.Message) string) error {
+	state := uplink.Connecting
+	for event := range u.Events() {
+		switch e := event.(type) {
+		case client.Message:
+			if _, err := fmt.Fprintln(w.out, format(e)); err != nil {
+				return err
+			}
+		case uplink.Gap:
+			fmt.Fprintln(w.err, "messages may be missing here")
+		case uplink.Status:
+			switch {
+			case e.Fatal() != nil:
+				return e.Fatal()
+			case e.State == state:
+			case e.Err != nil:
+				fmt.Fprintf(w.err, "%s; trying again\n", chat.Clean(e.Err.Error()))
+			case e.State == uplink.Online:
+				fmt.Fprintf(w.err, "connected to %s\n", e.Address)
+			}
+			state = e.State
+		}
+	}
+	return nil
+}
+
+// messageJSON returns a message unchanged, with escapes for all that a terminal would act upon.
+func messageJSON(m client.Message) string {
+	object, _ := json.Marshal(struct { // these types cannot fail
+		ID      int64  `json:"id,omitempty"`
+		Time    string `json:"time"`
+		Private bool   `json:"private"`
+		Sender  string `json:"sender"`
+		Text    string `json:"text"`
+	}{m.Stamp.ID, chat.NewEntry(chat.Heard, m).At.UTC().Format(proto.TimeLayout), m.Private, m.Sender, m.Text})
+	var b strings.Builder
+	for _, r := range string(object) {
+		if strconv.IsPrint(r) {
+			b.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&b, `\u%04x`, unit)
+		}
+	}
+	return b.String()
+}

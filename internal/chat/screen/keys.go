@@ -1,0 +1,226 @@
+package screen
+
+import (
+	"slices"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"parley/internal/chat"
+)
+
+// A paste beyond one of these limits needs the user's consent.
+const (
+	pasteLines = 3
+	pasteBytes = 2000
+)
+
+func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
+	name := key.String()
+	bound := slices.IndexFunc(m.Commands, func(cmd chat.Command) bool { return cmd.Key != "" && strings.EqualFold(cmd.Key, name) })
+	switch input := &m.tab().input; {
+	case name == "ctrl+z":
+		return m.suspend(suspension{typed: true})
+	case name == "ctrl+l":
+		return tea.ClearScreen
+	case name == "esc", name == "ctrl+c" && (m.mode != typing || m.Paste != nil):
+		m.escape()
+	case name == "ctrl+c" && input.text() != "":
+		m.replaceInput("")
+	case bound >= 0:
+		m.resume()
+		m.invoke(m.Commands[bound], "")
+	case m.mode == typing:
+		m.edit(key)
+	case m.mode == choosing:
+		m.choose(key)
+	case m.mode == confirming:
+		m.confirm(name)
+	default:
+		return m.selectWith(name)
+	}
+	return nil
+}
+
+// escape leaves the innermost thing that the user is in.
+func (m *model) escape() {
+	switch {
+	case m.mode != typing:
+		m.resume()
+	case m.Paste != nil:
+		m.StopPaste()
+	case m.chatWidth == 0:
+		m.wire.open = false
+	case m.Current.Partner == chat.Results:
+		m.enter("/close")
+	default:
+		m.tab().held, m.wire.held = false, false
+	}
+}
+
+// resume returns to typing.
+func (m *model) resume() {
+	if m.mode == copying {
+		m.tab().scroll(0)
+	}
+	m.mode, m.pasted, m.wire.held, m.wire.detailed = typing, nil, false, false
+}
+
+func (m *model) edit(key tea.KeyPressMsg) {
+	input := &m.tab().input
+	empty := input.text() == ""
+	switch name := key.String(); {
+	case name == "f1", name == "?" && empty:
+		m.mode, m.palette = choosing, palette{}
+	case name == "enter" && empty && m.wire.open:
+		m.wire.detailed = true
+		m.beginSelection(inspecting)
+	case name == "enter":
+		m.submit()
+	case name == "ctrl+d" && empty:
+		m.enter("/quit")
+	case name == "tab":
+		input.complete(m.Complete)
+	case name == "up":
+		input.recall(m.history, 1)
+	case name == "down":
+		input.recall(m.history, -1)
+	case name == "pgup":
+		m.scroll(m.focused(), -m.page())
+	case name == "pgdown":
+		m.scroll(m.focused(), m.page())
+	default:
+		input.press(key)
+	}
+}
+
+// enter runs a line, or says why it cannot.
+func (m *model) enter(line string) (ok bool) {
+	err := m.Enter(line)
+	if err != nil {
+		m.notice = m.bad.of(m.clean(err.Error()))
+	}
+	return err == nil
+}
+
+// submit runs the input. After a mistake it stays, so that the user can correct it.
+func (m *model) submit() {
+	t := m.tab()
+	line, top := t.input.text(), t.top
+	switch lines := splitLines(line); {
+	case len(lines) > 1 && !chat.IsCommand(line):
+		m.sendLines(splitLines(strings.TrimPrefix(line, "/")))
+	case m.enter(strings.Join(lines, " ")):
+		m.remember(line)
+		t.input.set("")
+		if m.mode == typing && t.top == top { // unless the command has moved the view
+			t.held = false
+		}
+		if !chat.IsCommand(line) {
+			t.marker = noMarker
+		}
+	}
+}
+
+// invoke runs a command, or begins its line if the arguments are missing.
+func (m *model) invoke(cmd chat.Command, args string) {
+	if line := "/" + cmd.Name + " " + args; args == "" && cmd.NeedsArgs() {
+		m.replaceInput(line)
+	} else {
+		m.enter(line)
+	}
+}
+
+// replaceInput puts a text into the input. The old one goes into the history.
+func (m *model) replaceInput(text string) {
+	m.remember(m.tab().input.text())
+	m.tab().input.set(text)
+}
+
+func (m *model) remember(line string) {
+	if line != "" {
+		m.history = slices.Compact(append(m.history, line))
+	}
+}
+
+// splitLines returns the lines of a text without the blank ones, which no server accepts.
+func splitLines(text string) []string {
+	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+}
+
+// paste inserts a short text, and asks about a long one. Neither leaves without Enter.
+func (m *model) paste(text string) {
+	lines := splitLines(text)
+	if m.mode == choosing {
+		m.palette.query.insert(strings.Join(lines, " "))
+		return
+	}
+	m.resume()
+	m.notice = ""
+	switch input := &m.tab().input; {
+	case len(lines) <= pasteLines && len(text) <= pasteBytes:
+		input.insert(strings.Join(lines, "\n"))
+	case chat.IsCommand(input.text()): // after "/msg bob ", it must not go to everyone
+		m.notice = m.bad.of("too long for a command; open the conversation, then paste")
+	case len(lines) > 0:
+		m.mode, m.pasted = confirming, splitLines(input.left+text+input.right)
+	}
+}
+
+func (m *model) confirm(key string) {
+	switch key {
+	case "enter", "y":
+		m.sendLines(m.pasted)
+		m.resume()
+	case "n":
+		m.resume()
+	}
+}
+
+// sendLines sends lines that include the input.
+func (m *model) sendLines(lines []string) {
+	switch {
+	case m.Paste != nil:
+		m.notice = m.bad.of("another paste is still leaving; Esc stops it")
+	case m.Current.Partner == chat.Results:
+		m.notice = m.bad.of("a search takes one line")
+	default:
+		m.SendPaste(lines)
+		m.replaceInput("")
+		m.tab().held = false
+	}
+}
+
+// focused returns the pane that keys move.
+func (m *model) focused() *pane {
+	if m.mode == inspecting || m.mode != copying && m.chatWidth == 0 {
+		return &m.wire.pane
+	}
+	return &m.tab().pane
+}
+
+func (m *model) page() int { return max(m.bodyHeight-1, 1) }
+
+// scroll moves a pane, and fetches older messages before the user reaches the oldest.
+func (m *model) scroll(p *pane, rows int) {
+	p.scroll(rows)
+	if first, _ := p.span(); rows < 0 && p == &m.tab().pane && p.start().item < first+p.height {
+		m.LoadOlder()
+	}
+}
+
+func (m *model) wheel(mouse tea.Mouse) {
+	p := &m.tab().pane
+	if m.wire.open && mouse.X >= m.width-m.wireWidth {
+		p = &m.wire.pane
+	}
+	m.scroll(p, map[tea.MouseButton]int{tea.MouseWheelUp: -3, tea.MouseWheelDown: 3}[mouse.Button])
+}
+
+func (m *model) click(mouse tea.Mouse) {
+	if listed, row := m.listed(), mouse.Y-1; mouse.X < m.listWidth && row >= 0 && row < len(listed) {
+		m.resume()
+		m.Current = listed[row]
+	}
+}

@@ -1,0 +1,204 @@
+package screen
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/colorprofile"
+	"github.com/charmbracelet/x/ansi"
+
+	"parley/internal/chat"
+)
+
+// mode says where keys go.
+type mode int
+
+const (
+	typing     mode = iota
+	choosing        // in the palette
+	confirming      // a paste
+	copying         // messages
+	inspecting      // lines of the wire
+)
+
+// model is the state of the screen. Only the goroutine of bubbletea's loop touches it.
+type model struct {
+	*chat.Chat
+	theme
+	ruler
+	layout
+	opts    Options
+	profile colorprofile.Profile
+	size    tea.WindowSizeMsg
+	away    bool // the terminal has lost the focus
+	bare    bool // the user has hidden the side lists
+
+	mode    mode
+	tabs    map[*chat.Conversation]*tab
+	wire    wire
+	palette palette
+	history []string // entered lines, oldest first
+	pasted  []string // lines that wait for the user's consent
+	notice  string   // styled; it stays until the next key
+}
+
+// tab is the state of the screen for one conversation.
+type tab struct {
+	pane
+	input  editor
+	marker int  // the user stopped reading before this entry
+	behind bool // there have been unread messages since the marker was set
+}
+
+const noMarker = math.MinInt
+
+func newModel(opts Options) *model {
+	opts.Uplink.Trace, opts.Uplink.Backlog = true, backlog
+	m := &model{Chat: chat.New(opts.Options), opts: opts, tabs: make(map[*chat.Conversation]*tab)}
+	m.theme = newTheme(m.profile, opts.Background)
+	m.Commands = slices.Insert(m.Commands, 2, m.commands()...) // early in the palette
+	m.wire.pane = pane{span: func() (int, int) { return m.wire.lines().Span() }, rows: m.wireRows}
+	return m
+}
+
+func (m *model) tab() *tab { return m.tabOf(m.Current) }
+
+func (m *model) tabOf(conv *chat.Conversation) *tab {
+	t := m.tabs[conv]
+	if t == nil {
+		t = &tab{marker: noMarker, pane: pane{span: conv.Span, rows: m.entryRows}}
+		m.tabs[conv] = t
+	}
+	t.height = m.bodyHeight
+	return t
+}
+
+// Init implements [tea.Model].
+func (m *model) Init() tea.Cmd {
+	if m.opts.Background != nil || m.opts.NoColour {
+		return nil
+	}
+	return tea.RequestBackgroundColor
+}
+
+// Update implements [tea.Model].
+func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
+	switch msg := msg.(type) {
+	case batch:
+		for _, event := range msg {
+			m.wire.handle(event)
+			m.Handle(event)
+		}
+		if m.Ring() {
+			cmd = tea.Raw("\a")
+		}
+	case tea.KeyPressMsg:
+		m.notice, m.away = "", false
+		cmd = m.press(msg)
+	case tea.PasteMsg:
+		m.paste(msg.Content)
+	case tea.MouseClickMsg:
+		m.click(msg.Mouse())
+	case tea.MouseWheelMsg:
+		m.wheel(msg.Mouse())
+	case suspension:
+		cmd = m.suspend(msg)
+	default:
+		m.adapt(msg)
+	}
+	if m.Done() {
+		return m, tea.Quit
+	}
+	m.arrange()
+	m.markRead()
+	return m, cmd
+}
+
+// suspend also turns mode 2027 on again afterwards, which bubbletea omits.
+func (m *model) suspend(s suspension) tea.Cmd {
+	again := tea.RawMsg{Msg: chat.If(m.Method == ansi.GraphemeWidth, ansi.SetModeUnicodeCore)}
+	return tea.Exec(s, func(error) tea.Msg { return again })
+}
+
+// adapt applies news about the terminal.
+func (m *model) adapt(msg tea.Msg) {
+	switch msg := msg.(type) {
+	case tea.WindowSizeMsg:
+		m.size = msg
+	case tea.FocusMsg:
+		m.away = false
+	case tea.BlurMsg:
+		m.away = true
+	case tea.ColorProfileMsg:
+		m.profile = msg.Profile
+	case tea.BackgroundColorMsg:
+		m.opts.Background = msg.Color
+	case tea.ModeReportMsg: // bubbletea's renderer switches under the same condition
+		if msg.Mode == ansi.ModeUnicodeCore && (msg.Value.IsSet() || msg.Value == ansi.ModeReset) {
+			m.Method = ansi.GraphemeWidth
+		}
+	}
+	m.theme = newTheme(m.profile, m.opts.Background)
+}
+
+// markRead counts visible entries as read, and marks where the user falls behind.
+func (m *model) markRead() {
+	if !m.away && m.chatWidth > 0 {
+		_, seen := m.Current.Span()
+		if m.tab().held {
+			_, seen = m.tab().visible()
+		}
+		m.Current.See(seen)
+	}
+	for _, conv := range m.Conversations {
+		t := m.tabOf(conv)
+		if conv.Unread > 0 && !t.behind {
+			t.marker = conv.Read
+		}
+		t.behind = conv.Unread > 0
+	}
+	maps.DeleteFunc(m.tabs, func(conv *chat.Conversation, _ *tab) bool { return !slices.Contains(m.Conversations, conv) })
+}
+
+// commands returns the commands that only the full screen has.
+func (m *model) commands() []chat.Command {
+	alone := func() string { return chat.If(len(m.Conversations) == 1, "there is no other conversation") }
+	return []chat.Command{{
+		Name: "raw", Help: "show or hide the wire", Key: "F2", Run: func(string) { m.wire.open = !m.wire.open },
+	}, {
+		Name: "polls", Help: "show or hide polls on the wire", Run: func(string) { m.wire.togglePolls() },
+		Unless: func() string { return chat.If(!m.wire.open, "the wire is hidden") },
+	}, {
+		Name: "unread", Help: "open the next unread conversation", Key: "Ctrl+G", Run: func(string) { m.Current = m.nextUnread() },
+		Unless: func() string { return chat.If(m.nextUnread() == nil, "you have read all other conversations") },
+	}, {
+		Name: "new", Help: "go to the first unread line", Key: "Ctrl+T", Run: func(string) { m.tab().jump(place{item: m.tab().marker}) },
+		Unless: func() string { return chat.If(m.tab().marker == noMarker, "you have read everything here") },
+	}, {
+		Name: "next", Help: "open the next conversation", Key: "Ctrl+N", Unless: alone, Run: func(string) { m.Current = m.neighbour(1) },
+	}, {
+		Name: "previous", Help: "open the previous conversation", Key: "Ctrl+P", Unless: alone, Run: func(string) { m.Current = m.neighbour(-1) },
+	}, {
+		Name: "copy", Help: "select messages and copy them", Key: "Ctrl+Y", Run: func(string) { m.beginSelection(copying) },
+		Unless: func() string { return chat.If(m.chatWidth == 0 || m.Current.Size() == 0, "no message is in view") },
+	}, {
+		Name: "lists", Help: "show or hide the side lists", Key: "F3", Run: func(string) { m.bare = !m.bare },
+	}}
+}
+
+// neighbour returns the conversation steps places after the current one, in a circle.
+func (m *model) neighbour(steps int) *chat.Conversation {
+	n := len(m.Conversations)
+	return m.Conversations[(slices.Index(m.Conversations, m.Current)+steps+n)%n]
+}
+
+func (m *model) nextUnread() *chat.Conversation {
+	for steps := 1; steps < len(m.Conversations); steps++ {
+		if conv := m.neighbour(steps); conv.Unread > 0 {
+			return conv
+		}
+	}
+	return nil
+}

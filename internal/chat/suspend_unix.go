@@ -1,0 +1,33 @@
+//go:build unix
+
+package chat
+
+import (
+	"os"
+	"os/signal"
+
+	"golang.org/x/sys/unix"
+)
+
+// NotifySuspend relays SIGTSTP to c. The receiver restores the terminal and calls [Suspend].
+func NotifySuspend(c chan<- os.Signal) { signal.Notify(c, unix.SIGTSTP) }
+
+// Suspend stops the process until it gets SIGCONT. If the user has typed Ctrl+Z, it stops
+// the whole job, as a terminal would.
+func Suspend(typed bool) {
+	pid := os.Getpid()
+	if typed {
+		group, _ := unix.Getpgid(0) // neither call fails for the own process
+		if session, _ := unix.Getsid(0); session == group {
+			return // there is no shell that could continue the job
+		}
+		pid = -group
+	}
+	continued := make(chan os.Signal, 1)
+	signal.Notify(continued, unix.SIGCONT)
+	defer signal.Stop(continued)
+	// Once a Go program has asked for SIGTSTP, that signal never stops it again.
+	if unix.Kill(pid, unix.SIGSTOP) == nil {
+		<-continued
+	}
+}

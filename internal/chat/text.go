@@ -1,0 +1,81 @@
+package chat
+
+import (
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"parley/proto"
+)
+
+const (
+	maxCluster   = 10 // code points in one character; the longest emoji have as many
+	maxInvisible = 4  // marks and control characters in a row; enough for living scripts
+	joiners      = "\u200c\u200d"
+)
+
+// Clean makes any text safe for one row of a terminal. Control characters and marks that
+// change the direction of text become escapes, as in [proto.Visible]. Floods of invisible
+// or combining characters lose all but their beginning.
+func Clean(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return text
+	}
+	var b strings.Builder
+	for rest := escape(text); rest != ""; {
+		cluster, width := ansi.FirstGraphemeCluster(rest, ansi.WcWidth)
+		rest = rest[len(cluster):]
+		if runes := []rune(cluster); len(runes) > maxCluster {
+			cluster = string(runes[0])
+		}
+		if width > 0 && standsAlone(cluster) {
+			b.WriteString(cluster)
+		}
+	}
+	return b.String()
+}
+
+// standsAlone reports whether a character leaves its neighbours unchanged.
+func standsAlone(cluster string) bool {
+	before, _ := ansi.FirstGraphemeCluster(" "+cluster, ansi.WcWidth)
+	itself, _ := ansi.FirstGraphemeCluster(cluster+" ", ansi.WcWidth)
+	return before == " " && itself == cluster
+}
+
+func escape(text string) string {
+	var b strings.Builder
+	invisible := 0
+	for _, r := range text {
+		if invisible++; r == '\t' || unicode.IsGraphic(r) && !unicode.IsMark(r) {
+			invisible = 0
+		}
+		switch {
+		case invisible > maxInvisible:
+		case r == '\t':
+			b.WriteString("    ")
+		case strconv.IsGraphic(r) || strings.ContainsRune(joiners, r):
+			b.WriteRune(r)
+		default:
+			b.WriteString(proto.Visible(string(r)))
+		}
+	}
+	return b.String()
+}
+
+// Clip shortens a text to at most n bytes and an ellipsis.
+func Clip(text string, n int) string {
+	if len(text) <= n {
+		return text
+	}
+	return strings.ToValidUTF8(text[:n], "") + "…"
+}
+
+// Count returns "1 line" or "2 lines".
+func Count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}

@@ -1,0 +1,210 @@
+package uplink_test
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"parley/client"
+	"parley/internal/chat/uplink"
+)
+
+// greeting is the beginning of a connection to a server without extensions.
+const greeting = "> help|supported login msg|> login ann|loginok|> users|users ann"
+
+// run runs an uplink in a bubble, with one script for each connection. A script has steps
+// between bars: "> LINE" expects a line, "close" closes, and all others are sent. After
+// its script, a server hangs.
+func run(t *testing.T, scripts []string, test func(*testing.T, *uplink.Uplink)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		dial := func(_ context.Context, _ string, opts *client.Options) (*client.Client, error) {
+			if len(scripts) == 0 {
+				return nil, errors.New("no route")
+			}
+			near, far := net.Pipe()
+			go play(t, far, scripts[0])
+			scripts = scripts[1:]
+			return client.New(near, opts), nil
+		}
+		u := uplink.New(uplink.Options{Address: "here", Name: "ann", Timeout: uplink.DefaultTimeout, Dial: dial})
+		go u.Run(t.Context())
+		test(t, u)
+	})
+}
+
+func play(t *testing.T, conn net.Conn, script string) {
+	defer conn.Close()
+	lines := bufio.NewScanner(conn)
+	for step := range strings.SplitSeq(script, "|") {
+		switch want, expected := strings.CutPrefix(step, "> "); {
+		case step == "close":
+			return
+		case !expected:
+			io.WriteString(conn, step+"\n")
+		case lines.Scan() && lines.Text() != want:
+			t.Errorf("the server got %q, want %q", lines.Text(), want)
+		}
+	}
+	io.Copy(io.Discard, conn)
+}
+
+// next skips to the next event of a type.
+func next[E any](t *testing.T, u *uplink.Uplink) (e E) {
+	t.Helper()
+	for ok := false; !ok; e, ok = (<-u.Events()).(E) {
+		if time.Now().Day() > 1 {
+			t.Fatalf("a day has passed without the %T", e)
+		}
+	}
+	return e
+}
+
+func reach(t *testing.T, u *uplink.Uplink, state uplink.State) uplink.Status {
+	t.Helper()
+	for {
+		if s := next[uplink.Status](t, u); s.State == state {
+			return s
+		}
+	}
+}
+
+func say(u *uplink.Uplink, patient bool, texts ...string) {
+	for _, text := range texts {
+		u.Send(&uplink.Request{Command: uplink.Message("", text), Patient: patient})
+	}
+}
+
+func TestEndsAreDistinguished(t *testing.T) {
+	for script, want := range map[string]string{
+		greeting + "|close":               "the server closed the connection",
+		greeting:                          "the server does not answer",
+		"> help|SSH-2.0":                  `the server broke the protocol: it sent "SSH-2.0"`,
+		"> help|cmderr server full|close": `the server's last line was "cmderr server full"`,
+	} {
+		run(t, []string{script}, func(t *testing.T, u *uplink.Uplink) {
+			if err := reach(t, u, uplink.Waiting).Err; !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("%s: got %q, want %q", script, err, want)
+			}
+		})
+	}
+}
+
+func TestTokenIsOnlyForItsServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dial := func(_ context.Context, _ string, opts *client.Options) (*client.Client, error) {
+			return nil, errors.New(opts.Token)
+		}
+		u := uplink.New(uplink.Options{Address: "here", Client: client.Options{Token: "secret"}, Dial: dial})
+		go u.Run(t.Context())
+		here := reach(t, u, uplink.Waiting).Err
+		u.Connect("there")
+		if there := reach(t, u, uplink.Waiting).Err; here.Error() != "secret" || there.Error() != "" {
+			t.Errorf("the servers got %q and %q", here, there)
+		}
+	})
+}
+
+func TestNoReconnectIfUnwelcome(t *testing.T) {
+	for script, want := range map[string]string{
+		"> help|cmderr token required":              "--token-file",
+		greeting + "|cmderr kicked: too loud|close": "cmderr kicked: too loud",
+		greeting + "|> users|cmderr banned|close":   "cmderr banned",
+	} {
+		run(t, []string{script, greeting}, func(t *testing.T, u *uplink.Uplink) {
+			if err := reach(t, u, uplink.Offline).Fatal(); !client.Unwelcome(err) || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v", err)
+			}
+			select {
+			case e := <-u.Events():
+				t.Errorf("got %v while offline", e)
+			case <-time.After(time.Hour):
+			}
+			u.Connect("here")
+			reach(t, u, uplink.Online)
+		})
+	}
+}
+
+func TestBackoffGrowsWithJitter(t *testing.T) {
+	run(t, nil, func(t *testing.T, u *uplink.Uplink) {
+		waits := make(map[time.Duration]bool)
+		for i := range 20 {
+			wait, most := time.Until(reach(t, u, uplink.Waiting).Retry), min(500*time.Millisecond<<i, 30*time.Second)
+			if waits[wait] = true; wait < most/2 || wait > most {
+				t.Errorf("wait %d is %v, want %v or up to half less", i, wait, most)
+			}
+		}
+		if len(waits) < 15 {
+			t.Errorf("no jitter: %v", waits)
+		}
+	})
+}
+
+// The own message has ID 7, so the catch-up does not repeat it.
+//
+// Rules: X-8
+func TestCatchUp(t *testing.T) {
+	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z"
+	const login = "|> login ann|loginok|> users|users ann"
+	run(t, []string{
+		help + "> history 1|history 1|@5" + at + " msg bob old|> stamp|modeok|> history since 5|history 0" + login +
+			"|> msg hi|@6" + at + " msg bob a|msgok 1 7" + at + "|close",
+		help + "> stamp|modeok|@9" + at + " msg bob c|> history since 7|history 2|@8" + at + " msg bob b|@9" + at + " msg bob c" +
+			login + "|@10" + at + " msg bob d",
+	}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, false, "hi")
+		for _, want := range []string{"a", "b", "c", "d"} {
+			if got := next[client.Message](t, u).Text; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	})
+}
+
+func TestQueueSurvivesAndNothingIsRepeated(t *testing.T) {
+	run(t, []string{greeting + "|> msg a|close", greeting + "|> msg b|msgok 0"}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, true, "a", "b")
+		a, _, b := next[uplink.Answer](t, u), next[uplink.Gap](t, u), next[uplink.Answer](t, u)
+		if !errors.Is(a.Err, uplink.ErrUnanswered) || b.Err != nil {
+			t.Errorf("got %v and %v", a.Err, b.Err)
+		}
+	})
+}
+
+func TestNameIsClaimedWhenItIsFree(t *testing.T) {
+	script := "> help|supported login|> login ann|loginerr username already in use|> users|users ann Anonymous2" +
+		"|> users|users Anonymous2|> login ann|loginok"
+	run(t, []string{"close", script}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, false, "this must not leave without the name")
+		if err := next[uplink.Answer](t, u).Err; !errors.Is(err, client.ErrNameTaken) {
+			t.Errorf("got %v", err)
+		}
+		if first, second := reach(t, u, uplink.Online), reach(t, u, uplink.Online); first.Name != "" || second.Name != "ann" {
+			t.Errorf("got the names %q and %q", first.Name, second.Name)
+		}
+	})
+}
+
+// Rules: P-60, P-61
+func TestPace(t *testing.T) {
+	const ok, spam = "|msgok 0", "|msgerr spam, blocked for 2 s"
+	script := greeting + "|> msg a" + ok + "|> msg b" + spam + "|> msg b" + ok + "|> msg c" + spam
+	run(t, []string{script}, func(t *testing.T, u *uplink.Uplink) {
+		began := time.Now()
+		say(u, true, "a", "b")
+		say(u, false, "c")
+		for i, want := range []int64{0, 2210, 2420} {
+			err := next[uplink.Answer](t, u).Err
+			if got := time.Since(began).Milliseconds(); got != want || errors.Is(err, client.ErrSpam) != (i == 2) {
+				t.Errorf("answer %d: %v after %d ms, want it after %d ms", i, err, got, want)
+			}
+		}
+	})
+}

@@ -1,0 +1,240 @@
+package uplink
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"parley/client"
+	"parley/proto"
+)
+
+// visit is one connection of an uplink. It has one request in flight at most.
+type visit struct {
+	*Uplink
+	conn    *client.Client
+	probe   proto.Verb // the command of a poll
+	pollAt  time.Time
+	sendAt  time.Time // no message leaves earlier
+	pace    time.Duration
+	dropped uint64
+}
+
+// visit connects, and returns why the connection has ended.
+func (u *Uplink) visit(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, u.opts.Timeout)
+	defer cancel()
+	opts := u.opts.Client
+	if u.status.Address != u.opts.Address {
+		opts.Token = ""
+	}
+	conn, err := u.opts.Dial(limited, u.status.Address, &opts)
+	if err != nil {
+		return err
+	}
+	v := visit{Uplink: u, conn: conn, probe: proto.Users, pace: firstPace}
+	for err = v.greet(ctx); err == nil; {
+		err = v.step(ctx)
+	}
+	if !client.Unwelcome(err) {
+		err = cmp.Or(conn.Err(), err)
+	}
+	_ = conn.Close() // always nil
+	for _, m := range conn.Take() {
+		if m.Private || u.status.State == Online { // the next catch-up has the others
+			v.deliver(m)
+		}
+	}
+	return err
+}
+
+// greet restores the state of the previous connection.
+func (v *visit) greet(ctx context.Context) error {
+	v.status.Name = ""
+	if err := v.ask(ctx, proto.Command{Verb: proto.Help}).Err; fatal(err) != nil || isTemporary(err) {
+		return err
+	}
+	gap, err := v.catchUp(ctx)
+	if fatal(err) != nil {
+		return err
+	}
+	if v.status.known && (gap || err != nil) {
+		v.emit(Gap{})
+	}
+	if v.name != "" {
+		if v.status.Err = v.login(ctx); fatal(v.status.Err) != nil {
+			return v.status.Err
+		}
+	}
+	if v.status.Sync {
+		v.status.Sync = false
+		if err := fatal(v.ask(ctx, proto.Command{Verb: proto.Sync}).Err); err != nil {
+			return err
+		}
+	}
+	if err := v.poll(ctx); err != nil {
+		return err
+	}
+	if v.status.Err != nil {
+		v.failQueue(v.status.Err) // nothing leaves under another name than its author expects
+	}
+	v.status.State = Online
+	v.emit(v.status)
+	v.status.known = true
+	return nil
+}
+
+// catchUp delivers the public messages since the previous connection. A server gets
+// no command of section X that its help does not list.
+func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
+	if !slices.Contains(v.status.Commands, "stamp") || !slices.Contains(v.status.Commands, "history") {
+		return true, nil
+	}
+	if !v.status.known && v.last == 0 {
+		newest := v.ask(ctx, proto.Command{Verb: proto.History, Page: proto.Page{N: max(v.opts.Backlog, 1)}})
+		if newest.Err != nil {
+			return true, newest.Err
+		}
+		v.pass(newest.Messages...)
+		if v.opts.Backlog > 0 {
+			v.emit(Backlog(newest.Messages))
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout)
+	defer cancel()
+	return v.conn.CatchUp(ctx, v.last, v.deliver)
+}
+
+func (v *visit) login(ctx context.Context) error {
+	return v.ask(ctx, proto.Command{Verb: proto.Login, Name: []byte(v.name)}).Err
+}
+
+// step sends a poll or a request if one is due. Otherwise it delivers messages until then.
+func (v *visit) step(ctx context.Context) error {
+	idle, wake := context.WithDeadline(ctx, v.pollAt)
+	defer wake()
+	switch r := v.peek(wake); {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case !time.Now().Before(v.pollAt):
+		if err := v.poll(ctx); err != nil {
+			return err
+		}
+		v.emit(v.status)
+	case r == nil:
+	case r.isMessage() && time.Now().Before(v.sendAt):
+		defer time.AfterFunc(time.Until(v.sendAt), wake).Stop()
+	default:
+		return v.serve(ctx, r)
+	}
+	for m := range v.conn.Messages(idle) {
+		v.deliver(m)
+	}
+	return v.conn.Err()
+}
+
+// poll lists the users, measures the round trip, and finds a server that hangs. It also
+// claims our name once it is free: a broken connection holds it for a while (P-11).
+func (v *visit) poll(ctx context.Context) error {
+	began := time.Now()
+	err := v.ask(ctx, proto.Command{Verb: v.probe}).Err
+	v.status.RoundTrip, v.pollAt = time.Since(began), time.Now().Add(pollPeriod)
+	if isRefusal(err) && !isTemporary(err) {
+		v.probe = proto.Help
+	}
+	if err == nil && isTemporary(v.status.Err) && !slices.Contains(v.status.Users, v.name) {
+		err = v.login(ctx)
+	}
+	return fatal(err)
+}
+
+// serve sends a queued request and reports its answer.
+func (v *visit) serve(ctx context.Context, r *Request) error {
+	if !v.Withdraw(r) {
+		return nil
+	}
+	a := v.ask(ctx, r.Command)
+	a.Request = r
+	if err := fatal(a.Err); err != nil {
+		if !isRefusal(err) {
+			a.Err = ErrUnanswered
+		}
+		v.emit(a)
+		return err
+	}
+	for _, m := range v.conn.Take() {
+		v.deliver(m)
+	}
+	if r.isMessage() {
+		v.sendAt = time.Now().Add(v.pace)
+	}
+	if spam, ok := errors.AsType[*client.Refused](a.Err); ok && r.Patient && v.pace < maxPace {
+		if block, ok := spam.RetryAfter(); ok {
+			v.sendAt, v.pace = v.sendAt.Add(block), 2*v.pace
+			v.requeue(r)
+			return nil
+		}
+	}
+	v.emit(v.status)
+	v.emit(a)
+	return nil
+}
+
+// ask sends a command, waits for the answer, and records its effect.
+func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
+	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout)
+	defer cancel()
+	switch name, text := string(cmd.Name), string(cmd.Text); cmd.Verb {
+	case proto.Login:
+		if a.Err = v.conn.Login(ctx, name); a.Err == nil {
+			v.name, v.status.Name, v.status.Err = name, name, nil
+			v.pollAt = time.Now() // the list of users has changed
+		}
+	case proto.Msg:
+		receipt, err := v.conn.SayStamped(ctx, text)
+		v.last, a.Err = max(v.last, receipt.Stamp.ID), err
+	case proto.Privmsg:
+		a.Err = v.conn.Whisper(ctx, name, text)
+	case proto.Users:
+		v.status.Users, a.Err = v.conn.Users(ctx)
+	case proto.Help:
+		v.status.Commands, a.Err = v.conn.Help(ctx)
+	case proto.Joke:
+		a.Joke, a.Err = v.conn.Joke(ctx)
+	case proto.Sync:
+		a.Err = v.conn.Sync(ctx)
+		v.status.Sync = v.status.Sync || a.Err == nil
+	case proto.Async:
+		a.Err = v.conn.Async(ctx)
+		v.status.Sync = v.status.Sync && a.Err != nil
+	case proto.Inbox:
+		a.Messages, a.Err = v.conn.Inbox(ctx)
+		v.pass(a.Messages...)
+	case proto.History:
+		page, err := v.conn.History(ctx, cmd.Page)
+		a.Messages, a.Err = page.Messages, err
+	case proto.Search:
+		a.Messages, a.Err = v.conn.Search(ctx, text)
+	default:
+		a.Err = &client.InputError{Command: cmd.Verb, Reason: "an uplink does not take this command"}
+	}
+	return a
+}
+
+func (v *visit) deliver(m client.Message) {
+	if dropped := v.conn.Dropped(); dropped > v.dropped {
+		v.dropped = dropped
+		v.emit(Gap{})
+	}
+	v.pass(m)
+	v.emit(m)
+}
+
+// pass makes the next catch-up begin after these messages.
+func (v *visit) pass(messages ...client.Message) {
+	for _, m := range messages {
+		v.last = max(v.last, m.Stamp.ID)
+	}
+}
