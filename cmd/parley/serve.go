@@ -124,8 +124,8 @@ func (f *serveFlags) serverLimits(flags *pflag.FlagSet) {
 
 func (f *serveFlags) history(flags *pflag.FlagSet) {
 	o := &f.opts
-	flags.StringVar(&o.History, "history", "", "SQLite `file` for public messages (default only the newest, in memory)")
-	flags.StringVar(&o.HistoryRetention, "history-retention", "", "`age` or number of messages to retain, such as 30d (default all)")
+	flags.StringVar(&o.History, "history", "", "SQLite `file` for public messages (default newest in memory)")
+	flags.StringVar(&o.HistoryRetention, "history-retention", "", "`age` or number of stored messages, such as 30d (default all)")
 	flags.StringVar(&o.HistoryBackup, "history-backup", "", "`file` for a regular, checked copy of the history")
 	flags.DurationVar(&o.HistoryBackupEvery, "history-backup-every", o.HistoryBackupEvery, "time between two backups")
 }
