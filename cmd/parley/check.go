@@ -24,7 +24,8 @@ type checkFlags struct {
 	opts        conform.Options
 	dialect     choice
 	detail      choice
-	allowRemote bool   // servers
+	allowRemote bool // servers
+	token       tokenFile
 	keys        string // chat clients
 	byHand      bool   // a person starts the client
 	view        view
@@ -165,6 +166,11 @@ func (f *checkFlags) selectChecks(kind conform.Target) ([]*conform.Check, error)
 			return nil, usagef("--only: no check or rule is called %q; see parley check list", name)
 		}
 	}
+	token, err := f.token.read()
+	if err != nil {
+		return nil, err
+	}
+	f.opts.Token = token
 	checks, err := conform.Select(catalog.For(kind), &f.opts)
 	switch {
 	case err != nil:

@@ -51,6 +51,7 @@ incomplete lines.`, port),
 	f.register(cmd.Flags(), serverLimit)
 	cmd.Flags().BoolVar(&f.allowRemote, "allow-remote", false, "allow public addresses; only check servers that are yours")
 	if kind == conform.Server {
+		f.token.register(cmd.Flags())
 		cmd.Flags().Lookup("step").Usage = "last `step` done, as numbered for chat servers; 0 means all"
 		cmd.Flags().DurationVar(&f.opts.SpamBlock, "spam-block", conform.DefaultSpamBlock, "block duration that the server uses for spam")
 	}
@@ -84,6 +85,9 @@ func (f *checkFlags) server(ctx context.Context, w world, addresses []string, po
 	}
 	if err != nil {
 		return err
+	}
+	if f.opts.Token != "" && !server.Address().Addr().IsLoopback() {
+		return usagef("--token-file: without TLS, a token travels over loopback only; run the checks on the server's machine")
 	}
 	f.opts.Address = server.Address().String()
 	f.opts.Dial = func(ctx context.Context, _ string) (net.Conn, error) { return server.Dial(ctx) }

@@ -44,12 +44,13 @@ type Check struct {
 	Also   []proto.Rule
 	Target Target
 	Phase  Phase
-	Step   int      // the first step of the assignment to which it applies
-	Until  int      // the last such step; 0 is no end
-	Points int      // 0 if the assignment calls it optional
-	Title  string   // what a correct program does: a sentence without a full stop
-	Hint   string   // the most common cause of a failure
-	Strict bool     // runs in [DialectParley] only, because the assignment does not require it
+	Step   int    // the first step of the assignment to which it applies
+	Until  int    // the last such step; 0 is no end
+	Points int    // 0 if the assignment calls it optional
+	Title  string // what a correct program does: a sentence without a full stop
+	Hint   string // the most common cause of a failure
+	Strict bool   // runs in [DialectParley] only, because the assignment does not require it
+	Access Access
 	Needs  []string // the ids of checks without which this one means nothing
 
 	// Vital marks the check, at most one of a target, that shows whether a server still
@@ -86,7 +87,7 @@ func (c *Check) covers(name string) bool {
 func Select(all []*Check, opts *Options) ([]*Check, error) {
 	var held []*Check
 	for _, c := range all {
-		if c.HoldsAt(opts.Step) && (!c.Strict || opts.Dialect == DialectParley) {
+		if c.HoldsAt(opts.Step) && (!c.Strict || opts.Dialect == DialectParley) && c.Access.fits(opts.Token) {
 			held = append(held, c)
 		}
 	}
@@ -104,13 +105,21 @@ func Select(all []*Check, opts *Options) ([]*Check, error) {
 				}
 			}
 		}
-		switch {
-		case found:
-		case slices.ContainsFunc(all, func(c *Check) bool { return c.covers(name) }):
-			return nil, fmt.Errorf("%s does not apply to this step and dialect", name)
-		default:
-			return nil, fmt.Errorf("no check or rule is called %q; see `parley check list`", strings.TrimSpace(name))
+		if !found {
+			return nil, unselected(all, name, opts)
 		}
 	}
 	return slices.DeleteFunc(held, func(c *Check) bool { return !wanted[c.ID] }), nil
+}
+
+// unselected says why a name selects no check.
+func unselected(all []*Check, name string, opts *Options) error {
+	switch {
+	case slices.ContainsFunc(all, func(c *Check) bool { return c.covers(name) && !c.Access.fits(opts.Token) }):
+		return fmt.Errorf("%s depends on whether the server requires a token; add or remove --token-file", name)
+	case slices.ContainsFunc(all, func(c *Check) bool { return c.covers(name) }):
+		return fmt.Errorf("%s does not apply to this step and dialect", name)
+	default:
+		return fmt.Errorf("no check or rule is called %q; see `parley check list`", strings.TrimSpace(name))
+	}
 }

@@ -26,6 +26,7 @@ const (
 // Options are the settings of a run. Zero values have defaults.
 type Options struct {
 	Address   string                    // of the server under test
+	Token     string                    // its access token, if it requires one
 	Dialect   Dialect                   // default [DialectCourse]
 	Step      int                       // the assignment's step that the program has reached; 0 is finished
 	Only      []string                  // ids of checks or rules; empty is all

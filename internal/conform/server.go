@@ -87,6 +87,18 @@ func (t *ServerT) Dial(who string) *Peer {
 // DialUnread connects to the server without reading; see [Peer.Read]. If prepare is not
 // nil, it is called with the connection first.
 func (t *ServerT) DialUnread(who string, prepare func(net.Conn)) *Peer {
+	conn := t.open(who)
+	t.presentToken(conn)
+	if prepare != nil {
+		prepare(conn)
+	}
+	p := newPeer(t.T, who, conn)
+	p.fence = t.fence
+	return p
+}
+
+// open returns a new connection, or ends the check.
+func (t *ServerT) open(who string) net.Conn {
 	conn, err := t.dial()
 	if err != nil {
 		t.stopIfInterrupted()
@@ -99,12 +111,7 @@ func (t *ServerT) DialUnread(who string, prepare func(net.Conn)) *Peer {
 		}
 		t.Fail(NotConnected, "a connection", "%s", plainly(err))
 	}
-	if prepare != nil {
-		prepare(conn)
-	}
-	p := newPeer(t.T, who, conn)
-	p.fence = t.fence
-	return p
+	return conn
 }
 
 // Connect connects and waits for an answer, so that the server knows the connection. If

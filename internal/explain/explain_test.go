@@ -195,3 +195,19 @@ func FuzzConversation(f *testing.F) {
 		c.End(noon, proto.Server, true)
 	})
 }
+
+// Tokens, budgets and bans break no rule.
+func TestAccess(t *testing.T) {
+	if found := show(talk(`> help
+< cmderr token required
+> token a
+< cmderr wrong token
+> token b
+< tokenok
+> users
+< cmderr too many requests
+< cmderr banned until 2027-01-31T12:00:00Z: too loud
+`, 0)); found != "" {
+		t.Error(found)
+	}
+}

@@ -15,7 +15,7 @@ var basics = []string{"accepts", "no-greeting", "echo", "echo-with-id", "answers
 // Checks returns the checks of chat servers in the order of a report.
 func Checks() []*conform.Check {
 	all := slices.Concat(connecting, leaving, segments, text, framing, names, steps,
-		public, commands, private, lists, crowd, modes, spam, lifetime, numbers)
+		public, commands, private, lists, crowd, modes, spam, lifetime, numbers, access)
 	for i, c := range all {
 		complete := *c
 		complete.Target = conform.Server

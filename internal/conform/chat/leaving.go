@@ -51,7 +51,7 @@ var leaving = []*conform.Check{
 		TestServer: halfCloseLeavesFirst,
 	},
 	{
-		ID: "browser-refused", Rule: proto.P17, Step: answersFrom, Points: 1, Strict: true,
+		ID: "browser-refused", Rule: proto.P17, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
 		Title: "The server refuses requests from web browsers, over HTTP or TLS, and closes the connection",
 		Hint: "Look at a connection's first line. If it ends in HTTP/1.0 or HTTP/1.1, or begins with the bytes 0x16 0x03, answer with the error and " +
 			"close.",
@@ -59,7 +59,7 @@ var leaving = []*conform.Check{
 		TestServer: browserRefused,
 	},
 	{
-		ID: "closes-in-order", Rule: proto.P15, Step: answersFrom, Points: 1, Strict: true,
+		ID: "closes-in-order", Rule: proto.P15, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
 		Title: "When the server ends a connection, its last line arrives",
 		Hint: "Closing a socket with unread input resets the connection, which destroys data on its way. Half-close, keep reading for a second, then " +
 			"close.",

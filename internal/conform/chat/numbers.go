@@ -21,7 +21,7 @@ var numbers = []*conform.Check{
 		TestServer: memberInTime,
 	},
 	{
-		ID: "ends-in-order", Rule: proto.P15, Phase: conform.Alone, Step: answersFrom, Points: 1, Strict: true,
+		ID: "ends-in-order", Rule: proto.P15, Phase: conform.Alone, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
 		Title:      "The server half-closes right after the last line, keeps reading for one second, then closes the socket",
 		Hint:       "Half-close as soon as the last line is written. Read and ignore everything for one second, then close the socket.",
 		Needs:      []string{"closes-in-order"},

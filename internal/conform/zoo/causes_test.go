@@ -42,7 +42,8 @@ func nameTrueCauses(t *testing.T, m *zoo.Mistake, report *conform.Report) {
 
 // couples returns all pairs of mistakes that one server, or one client, can have.
 func couples(servers bool) (names []string) {
-	all := zoo.All()
+	// A second mistake could spoil the answer to the token, and then a run has no verdict.
+	all := slices.DeleteFunc(zoo.All(), needsToken)
 	for i, a := range all {
 		for _, b := range all[i+1:] {
 			if a.Target == b.Target && a.IsServer() == servers {

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +61,9 @@ func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 		}
 		defer server.Stop()
 		opts.Address = server.Address
+		if needsToken(m) {
+			opts.Token = zoo.Token
+		}
 	} else {
 		programs, err := drive.New(drive.Options{
 			Command: []string{"env", asClient + "=1", os.Args[0], m.Name, "{host}:{port}"}, Keys: keysFor(t, m.Name),
@@ -79,6 +83,8 @@ func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 	}
 	return report
 }
+
+func needsToken(m *zoo.Mistake) bool { return strings.HasPrefix(m.Name, "token-") }
 
 // failures returns the failed results in the order of the report.
 func failures(report *conform.Report) (failed []conform.Result) {

@@ -42,6 +42,8 @@ type member struct {
 	authorized bool
 	waiting    bool // in sync mode: messages go into the inbox
 	gone       bool
+	locked     bool // still owes the token
+	guesses    int  // wrong tokens; only its own goroutine uses this
 	inbox      inbox
 	spam       spamFilter
 
@@ -159,9 +161,10 @@ func (c *chat) join(conn net.Conn) *member {
 		c.given++
 		m.name = "Anonymous" + strconv.Itoa(c.given)
 	}
+	m.locked = c.needsToken()
 	if c.has("joins-late") {
 		time.AfterFunc(lateJoin, func() { c.admit(m) })
-	} else {
+	} else if !m.locked || c.has("token-after-joining") {
 		c.members = append(c.members, m)
 	}
 	if c.has("greets") {
@@ -226,7 +229,7 @@ func (c *chat) converse(m *member) error {
 			answer = c.handle(m, func() string { return c.run(m, line) })
 		}
 		switch {
-		case c.has("closes-after-an-error") && answer == unsupported:
+		case c.has("closes-after-an-error") && answer == unsupported, m.guesses == tokenTries && !c.has("token-endless-tries"):
 			return io.EOF
 		case m.lost:
 			_, err = io.Copy(io.Discard, m.conn)

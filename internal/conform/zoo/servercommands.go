@@ -23,6 +23,8 @@ func (c *chat) run(m *member, line string) string {
 		word = strings.ToLower(word)
 	}
 	switch {
+	case m.locked:
+		return c.unlock(m, line)
 	case word == "msg" && (hasArg || c.has("says-nothing-at-all")):
 		return c.msg(m, arg)
 	case word == "privmsg":

@@ -111,6 +111,10 @@ var chatFlaws = []flaw{
 	{"closes-at-once", proto.P15, "ends-in-order", "closes a connection without reading data on its way"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
+	// Access tokens.
+	{"token-after-joining", proto.X12, "token-required", "sends messages to clients that have not presented its token, " + Token},
+	{"token-endless-tries", proto.X13, "token-three-tries", "allows any number of guesses at its token, " + Token},
+
 	// Spam and load.
 	{"no-spam-filter", proto.P60, "spam-eleventh-refused", "has no spam filter"},
 	{"hangs-at-spam", proto.P43, "burst-answered", "stops to serve a client that publishes more than ten messages within a second"},
