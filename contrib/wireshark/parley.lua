@@ -34,13 +34,13 @@ local commands = {
   login = "user", msg = "text", privmsg = "user text", sync = "", async = "", inbox = "", help = "",
   users = "", -- hidden
   joke = "", -- hidden
-  stamp = "", history = "text", search = "text",
+  stamp = "", history = "text", search = "text", token = "text",
 }
 
 -- The words of the server. A message is not an answer.
 local answers = {
   loginok = "", loginerr = "text", modeok = "", msgok = "count", msgerr = "text", inbox = "count",
-  supported = "text", cmderr = "text", history = "count", search = "count",
+  supported = "text", cmderr = "text", history = "count", search = "count", tokenok = "",
   users = "text", -- hidden
   joke = "text", -- hidden
 }
@@ -134,7 +134,9 @@ local function dissect_line(range, tree, pinfo, from_client, key)
     item:add_proto_expert_info(unknown)
   end
   if word:match("err$") and not from_client then item:add_proto_expert_info(refused) end
-  if this.alone and line ~= "cmderr server full" then item:add_proto_expert_info(no_request) end
+  -- Other errors may be the last line of a connection, which answers nothing (P-72, P-75).
+  local answer = word ~= "cmderr" or line == "cmderr command not supported"
+  if this.alone and answer then item:add_proto_expert_info(no_request) end
   if this.asked then
     item:add(f.answer_to, this.asked.number):set_generated()
     add_time(item, this.asked, this)

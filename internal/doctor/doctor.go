@@ -141,6 +141,15 @@ func (x *examination) ask(ctx context.Context, to netip.AddrPort, line string) (
 	return answer, err
 }
 
+// exclusions has advice for the lines with which a server refuses a whole connection.
+var exclusions = map[string]string{
+	proto.CmdServerFull:    "end earlier runs of your program, or try again later (P-72)",
+	proto.CmdBanned:        "ask its operator, or wait until the ban ends (P-75)",
+	proto.CmdNotAllowed:    "ask its operator from which networks you may connect (P-75)",
+	proto.CmdTokenRequired: "ask its operator for the access token, and use --token-file (X-12)",
+	proto.CmdTokenNeedsTLS: "ask its operator for the access token, and use --tls and --token-file (X-13)",
+}
+
 // speaks finds out what protocol the server speaks, and reports whether it is the chat.
 func (x *examination) speaks(ctx context.Context, to netip.AddrPort) bool {
 	answer, err := x.ask(ctx, to, "help\n")
@@ -151,7 +160,9 @@ func (x *examination) speaks(ctx context.Context, to netip.AddrPort) bool {
 	end := lineEnd(answer)
 	answer = strings.TrimSpace(answer)
 	line, parsed := proto.ParseServerLine([]byte(answer))
-	switch {
+	switch advice := exclusions[proto.WithoutDetails(answer)]; {
+	case advice != "":
+		x.problem(advice, "a chat server does not admit you%s: %s", who, proto.Visible(answer))
 	case parsed == nil && (line.Kind == proto.Commands || line.Kind == proto.CmdRefused):
 		x.fine("a chat server answers%s: %s", who, proto.Visible(answer))
 		if end != "" {

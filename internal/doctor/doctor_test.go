@@ -14,6 +14,7 @@ func TestServers(t *testing.T) {
 	for name, want := range map[string]string{
 		"forgets-the-newline": "its answer has no newline at its end",
 		"writes-crlf":         `its answer ends with \r\n`,
+		"token-endless-tries": "a chat server does not admit you",
 		"greets":              "something else answers",
 		"joins-late":          "", // a fault that no client waits for
 	} {
