@@ -20,6 +20,23 @@ need() {
 	status=1
 }
 
+# need_daemon PROGRAM: like need, but Debian does not start the new server, now or at boot. The
+# tests start their own, on free ports.
+need_daemon() {
+	local PATH=$PATH:/usr/sbin policy=/usr/sbin/policy-rc.d
+	command -v "$1" >/dev/null && return
+	(
+		if [ ! -e $policy ] && [ -w /usr/sbin ]; then
+			trap "rm $policy" EXIT
+			printf '#!/bin/sh\nexit 101\n' >$policy && chmod +x $policy
+		fi
+		need "$1" "$1"
+		rm -f "/etc/systemd/system/multi-user.target.wants/$1.service"
+		update-rc.d "$1" disable 2>/dev/null
+		exit $status
+	) || status=1
+}
+
 need nc netcat-openbsd      # a student's conversation with the server
 need gcc gcc libc6-dev      # links the race detector
 need xmllint libxml2-utils  # validates JUnit reports
@@ -36,5 +53,10 @@ need ip iproute2            # partitions clusters
 need bwrap bubblewrap       # protects the machine from submissions
 need python3 python3        # runs the submissions of a page
 need javac default-jdk-headless # builds the course's programs in Java
+
+# The page must work behind these.
+need_daemon nginx
+need_daemon haproxy
+need_daemon caddy
 
 exit $status

@@ -20,6 +20,8 @@ func (f *serveFlags) access(flags *pflag.FlagSet) {
 	o := &f.opts
 	flags.Var(&o.Allow, "allow", "the only networks that may connect (default all)")
 	flags.Var(&o.Deny, "deny", "networks that may not connect, even if --allow has them")
+	flags.Var(&o.Proxies.HTTP, "trusted-proxy", "proxies whose X-Forwarded-For or Forwarded the page believes")
+	flags.Var(&o.Proxies.TCP, "proxy-protocol", "proxies that must send a PROXY header, except to the page")
 	flags.StringVar(&f.tokens, "access-token", "", "`file` with tokens, one per line; clients must present one")
 	flags.StringVar(&f.control, "control", "", "socket `file` for parley admin, such as "+localSocket)
 	flags.StringVar(&o.Bans, "bans", "", "`file` that stores bans (default in memory)")

@@ -13,6 +13,7 @@ import (
 // openGate prepares everything that decides who gets in.
 func (s *Server) openGate(opts Options) (err error) {
 	s.gate, s.maxVisits = newGate(s.maxConns(opts.MaxConns), opts.Admission), visitFiles()
+	s.proxies, s.headers = opts.Proxies, make(chan struct{}, maxHeaders)
 	if s.bansFile = opts.Bans; s.bansFile == "" {
 		return nil
 	}
@@ -39,7 +40,7 @@ func (p *place) refusal() refusal {
 
 // objection returns why a connection gets no session, if there is a reason. The loop calls it.
 // So no ban or reload can come between this check and the session, and a TLS client can read why.
-func (s *Server) objection(svc *service, ip netip.Addr, at place) (why refusal, objects bool) {
+func (s *Server) objection(svc *service, ip netip.Addr, secure bool, at place) (why refusal, objects bool) {
 	switch ban := s.bans.Line(s.loop.Now(), "", ip); {
 	case ban != "":
 		return refusal{"banned", session.Banned, ban}, true
@@ -47,7 +48,7 @@ func (s *Server) objection(svc *service, ip netip.Addr, at place) (why refusal, 
 		return at.refusal(), true
 	case !s.gate.allows(ip):
 		return refusal{notAllowed, session.Banned, proto.CmdNotAllowed}, true
-	case len(svc.opts.Tokens) > 0 && !svc.adds() && svc.secure == nil && !ip.IsLoopback():
+	case len(svc.opts.Tokens) > 0 && !svc.adds() && !secure && !ip.IsLoopback():
 		return refusal{"token_needs_tls", session.NoToken, proto.CmdTokenNeedsTLS}, true
 	}
 	return why, false

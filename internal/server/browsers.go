@@ -26,11 +26,12 @@ func (s *Server) browsers(opts Options) *service {
 	svc := s.chat("web", "web", address)
 	svc.opts.IdleTimeout = 0 // pings find vanished peers, and a pong counts as life (P-70)
 	svc.opts.Transport = web.MaxHeld
-	svc.visits = newGate(s.maxVisits, opts.forPage())
+	svc.visits = newGate(s.maxVisits, opts.forPage(s.proxies.HTTP))
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
 	}), answerTimeout)
+	svc.trustProxies()
 	return svc
 }
 
@@ -89,5 +90,5 @@ func (svc *service) browse(nc net.Conn, end func(web.Ending)) {
 	if at.taken {
 		visitorOf(nc).leave()
 	}
-	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return browser{s.admit(svc, c, remote, at), nc, end} })
+	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return browser{s.admit(svc, c, remote, svc.encrypts(nc), at), nc, end} })
 }

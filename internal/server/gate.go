@@ -2,6 +2,7 @@ package server
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -28,8 +29,13 @@ func (a *Admission) allows(ip netip.Addr) bool {
 	return !a.Deny.Contains(ip) && (len(a.Allow) == 0 || a.Allow.Contains(ip))
 }
 
-// forPage returns the admission of HTTP connections, of which a browser opens several.
-func (a Admission) forPage() Admission {
+// forPage returns the admission of HTTP connections, of which a browser opens several. Proxies
+// have no limits here: the lists apply to the client of each request.
+func (a Admission) forPage(proxies access.Networks) Admission {
+	a.Exempt = slices.Concat(a.Exempt, proxies)
+	if len(a.Allow) > 0 {
+		a.Allow = slices.Concat(a.Allow, proxies)
+	}
 	if a.MaxConnsPerIP > 0 {
 		a.MaxConnsPerIP = max(a.MaxConnsPerIP, connsOfBrowser)
 	}

@@ -49,7 +49,7 @@ func TestTokenNeedsTLS(t *testing.T) {
 	secure.secure = new(tls.Config)
 	far := netip.MustParseAddr("192.0.2.1")
 	for svc, want := range map[*service]string{plain: proto.CmdTokenNeedsTLS, secure: "", s.sum(""): ""} {
-		if why, _ := s.objection(svc, far, s.gate.enter(far, false)); why.line != want {
+		if why, _ := s.objection(svc, far, svc.secure != nil, s.gate.enter(far, false)); why.line != want {
 			t.Errorf("%s: got %q, want %q", svc.name, why.line, want)
 		}
 	}

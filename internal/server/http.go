@@ -59,7 +59,7 @@ func (v *visits) Accept() (net.Conn, error) {
 		}
 		at := v.gate.enter(remoteOf(nc).Addr(), true)
 		if at.taken {
-			return &visitor{v.svc.patient(nc), at}, nil
+			return &visitor{v.svc.patient(nc), at, nc.RemoteAddr()}, nil
 		}
 		why := at.refusal()
 		if why.line = httpFull; why.limit == notAllowed {
@@ -74,7 +74,11 @@ func (v *visits) Accept() (net.Conn, error) {
 type visitor struct {
 	*wire.Patient
 	place
+	client net.Addr // of the present request, whose goroutine sets it
 }
+
+// RemoteAddr returns the address of the client, also behind a proxy.
+func (v *visitor) RemoteAddr() net.Addr { return v.client }
 
 // Close returns the place once the descriptor is free.
 func (v *visitor) Close() error {

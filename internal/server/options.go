@@ -42,7 +42,8 @@ type Options struct {
 
 	MaxConns int // all connections; 0 is as many as the file descriptors allow (P-72)
 	Admission
-	Bans string // JSON file of the bans; empty: they end with the server (P-75)
+	Proxies Proxies
+	Bans    string // JSON file of the bans; empty: they end with the server (P-75)
 
 	History          string // SQLite file for public messages; empty: only the newest are stored, in memory (section X)
 	HistoryRetention string // how long or how many messages the file stores: 30d, 1000000; empty: all

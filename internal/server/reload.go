@@ -54,6 +54,6 @@ func (svc *service) reload(opts Options) {
 	if svc.http == nil {
 		o.IdleTimeout = opts.IdleTimeout
 	} else {
-		svc.visits.set(svc.server.maxVisits, opts.forPage())
+		svc.visits.set(svc.server.maxVisits, opts.forPage(svc.server.proxies.HTTP))
 	}
 }

@@ -62,6 +62,8 @@ type Server struct {
 	admin    *service // one of them, or nil: it is closed last
 	// maxVisits is the maximum number of HTTP connections to the page.
 	maxVisits int
+	proxies   Proxies
+	headers   chan struct{} // places of connections whose PROXY header has not arrived
 	// certificate and secure are nil without TLS.
 	certificate *certificate
 	secure      *tls.Config
@@ -70,6 +72,7 @@ type Server struct {
 	refusals      atomic.Uint64 // refused connections
 	refusalLogged seldom
 	foreignLogged seldom
+	headerLogged  seldom
 	overBudget    atomic.Uint64 // refused commands
 	budgetLogged  seldom
 	memoryDrops   atomic.Uint64 // messages that inboxes lost because of the memory limit

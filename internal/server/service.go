@@ -68,7 +68,9 @@ func (s *Server) sum(address string) *service {
 }
 
 // polled reports whether the loop accepts and polls the service's connections.
-func (svc *service) polled() bool { return loop.Polls && svc.secure == nil && svc.http == nil }
+func (svc *service) polled() bool {
+	return loop.Polls && svc.secure == nil && svc.http == nil && len(svc.server.proxies.TCP) == 0
+}
 
 // serve starts to accept connections.
 func (svc *service) serve() error {
@@ -83,7 +85,7 @@ func (svc *service) serve() error {
 	case svc.polled():
 		return s.loop.Listen(svc.listener, func(c *loop.Conn, remote netip.AddrPort) loop.Peer {
 			pauses.next = minPause
-			return s.admit(svc, c, remote, s.gate.enter(remote.Addr(), false))
+			return s.admit(svc, c, remote, false, s.gate.enter(remote.Addr(), false))
 		}, pauses.after)
 	default:
 		svc.accepting.Go(func() { svc.accept(pauses) })
@@ -94,11 +96,11 @@ func (svc *service) serve() error {
 // accept accepts connections that the loop does not poll.
 func (svc *service) accept(pauses *pauses) {
 	for {
-		nc, err := svc.listener.Accept()
+		nc, err := svc.listener.AcceptTCP()
 		switch {
 		case err == nil:
 			pauses.next = minPause
-			svc.server.running.Go(func() { svc.take(nc) })
+			svc.welcome(nc)
 		case errors.Is(err, net.ErrClosed):
 			return
 		default:
@@ -159,7 +161,7 @@ func (svc *service) take(nc net.Conn) {
 		}
 		nc = secure // from here on its peer is a member (P-12)
 	}
-	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return s.admit(svc, c, remote, at) })
+	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return s.admit(svc, c, remote, svc.encrypts(nc), at) })
 }
 
 // patient adds a write timeout to a connection that the loop does not poll.
@@ -192,8 +194,8 @@ func (svc *service) turnAway(nc net.Conn, at place, why refusal) {
 }
 
 // admit returns the session of a connection, or a refusal. The loop calls it.
-func (s *Server) admit(svc *service, c *loop.Conn, remote netip.AddrPort, at place) loop.Peer {
-	if why, objects := s.objection(svc, remote.Addr(), at); objects {
+func (s *Server) admit(svc *service, c *loop.Conn, remote netip.AddrPort, secure bool, at place) loop.Peer {
+	if why, objects := s.objection(svc, remote.Addr(), secure, at); objects {
 		return s.refuse(svc, remote, at, svc.phrase(why))
 	}
 	s.open.Add(1)

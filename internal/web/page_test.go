@@ -54,7 +54,7 @@ func TestPageIsWhole(t *testing.T) {
 	preloaded := map[string]bool{}
 	for _, match := range found {
 		preloaded[match[1]] = true
-		if a := get(t, url+match[1]); a.status != http.StatusOK || a.body == "" || a.header.Get("Content-Type") == "" {
+		if a := get(t, url+"/"+match[1]); a.status != http.StatusOK || a.body == "" || a.header.Get("Content-Type") == "" {
 			t.Errorf("%s: status %d, %v", match[1], a.status, a.header)
 		}
 	}
@@ -63,8 +63,8 @@ func TestPageIsWhole(t *testing.T) {
 		if !strings.HasSuffix(script, ".js") {
 			continue
 		}
-		for _, match := range imported.FindAllStringSubmatch(get(t, url+script).body, -1) {
-			if !preloaded["/assets/"+match[1]] {
+		for _, match := range imported.FindAllStringSubmatch(get(t, url+"/"+script).body, -1) {
+			if !preloaded["assets/"+match[1]] {
 				t.Errorf("%s imports %s, which index.html does not preload", script, match[1])
 			}
 		}

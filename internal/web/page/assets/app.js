@@ -24,7 +24,7 @@ const pollHidden = 60_000;
 const chat = new Chat();
 const wire = new WireView();
 const session = new Session(chat, {
-  url: `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}/ws`,
+  url: new URL("ws", location.href).href.replace(/^http/, "ws"), // relative, because a proxy may add a path
   lastRead: Number(local.get("read")) || Infinity,
   trace(direction, line) {
     wire.add(direction, line);
