@@ -67,8 +67,7 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 // replace puts a copy of the history file from in the place of name. finish may change the
 // copy before that.
 func replace(ctx context.Context, name, from string, finish func(draft string) error) (messages int64, err error) {
-	old, missing := os.Stat(name)
-	if missing == nil && !old.Mode().IsRegular() {
+	if old, err := os.Stat(name); err == nil && !old.Mode().IsRegular() {
 		return 0, fmt.Errorf("%s is not a regular file: give the name of a file", name)
 	}
 	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".unfinished-*")
@@ -82,10 +81,8 @@ func replace(ctx context.Context, name, from string, finish func(draft string) e
 	if err := errors.Join(err, draft.Close()); err != nil {
 		return 0, err
 	}
-	if missing == nil {
-		if err := setAside(name); err != nil {
-			return 0, err
-		}
+	if err := setAside(name); err != nil {
+		return 0, err
 	}
 	if err := os.Rename(draft.Name(), name); err != nil {
 		return 0, err
@@ -117,11 +114,16 @@ func copyChecked(ctx context.Context, to, from string) (messages int64, err erro
 var parts = []string{"", "-wal", "-shm"}
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
-// to any file of the name.
+// to any file of the name. An empty file, such as a lock creates, displaces nothing.
 func setAside(name string) error {
+	info, err := os.Stat(name)
+	empty := err != nil || info.Size() == 0
 	for _, part := range parts {
+		if empty && part == "" {
+			continue
+		}
 		err := os.Rename(name+part, name+Old+part)
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) && !empty {
 			err = os.Remove(name + Old + part)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -181,3 +181,16 @@ func TestBackupTimer(t *testing.T) {
 	open(t, opts)
 	log.await(t, "messages=3")
 }
+
+// An operator has already moved the file aside, but not its log.
+func TestRestoreOfAMissingFile(t *testing.T) {
+	file := newFile(t)
+	must(t, errors.Join(os.WriteFile(file+history.Old, []byte("kept"), 0o600), os.WriteFile(file+"-wal", []byte("kept"), 0o600)))
+	_, err := history.Restore(t.Context(), file, stored(t, "one"), noon)
+	must(t, err)
+	for _, name := range []string{file + history.Old, file + history.Old + "-wal"} {
+		if got, err := os.ReadFile(name); string(got) != "kept" {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+}
