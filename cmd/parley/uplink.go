@@ -27,7 +27,7 @@ func (f *uplinkFlags) register(flags *pflag.FlagSet) {
 	f.token.register(flags)
 	flags.DurationVar(&f.timeout, "timeout", uplink.DefaultTimeout, "time to wait for an answer")
 	flags.BoolVar(&f.secure, "tls", false, "connect over TLS")
-	flags.StringVar(&f.ca, "tls-ca", "", "PEM `file` with the only certificates to trust; implies --tls")
+	flags.StringVar(&f.ca, "tls-ca", "", "trust only this PEM `file` or sha256:FINGERPRINT; implies --tls")
 }
 
 // splitName splits [NAME@]HOST[:PORT].
