@@ -61,11 +61,12 @@ func greeting(addrs []server.Addr) string {
 		b.WriteString("Only this machine can reach it.\n")
 	}
 	host, port, _ := net.SplitHostPort(reachable(addrs[0].Addr))
-	menu := "parley menu"
+	address := ""
 	if reachable(addrs[0].Addr) != fmt.Sprintf("127.0.0.1:%d", proto.DefaultPort) {
-		menu += " " + reachable(addrs[0].Addr)
+		address = " " + reachable(addrs[0].Addr)
 	}
-	fmt.Fprintf(&b, "Try it from another terminal:\n  nc %s %s      and type: msg hello\n  %s\n", host, port, menu)
+	fmt.Fprintf(&b, "Try it from another terminal:\n  nc %s %s      and type: msg hello\n", host, port)
+	fmt.Fprintf(&b, "  parley chat%s\n  parley menu%s\n", address, address)
 	if i := indexOf(addrs, "web"); i >= 0 {
 		scheme := "http"
 		if addrs[i].Secure {
