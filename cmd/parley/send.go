@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -32,7 +33,11 @@ there is no answer.`,
 			}
 			text := w.in
 			if len(args) > 1 {
-				text = strings.NewReader(strings.Join(args[1:], " "))
+				words := strings.Join(args[1:], " ")
+				if strings.TrimSpace(words) == "" {
+					return usagef("the text is empty")
+				}
+				text = strings.NewReader(words)
 			}
 			return f.withUplink(cmd.Context(), args[0], func(ctx context.Context, u *uplink.Uplink) error {
 				return sendLines(ctx, u, to, text)
@@ -54,6 +59,9 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 		case <-ctx.Done():
 			return ctx.Err()
 		case more := <-read:
+			if errors.Is(lines.Err(), bufio.ErrTooLong) {
+				return errors.New("a line is too long for a message; split it")
+			}
 			if !more {
 				return lines.Err()
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"time"
 
@@ -30,14 +29,6 @@ func (f *uplinkFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.ca, "tls-ca", "", "trust only this PEM `file` or sha256:FINGERPRINT; implies --tls")
 }
 
-// splitName splits [NAME@]HOST[:PORT].
-func splitName(arg string) (name, address string) {
-	if name, address, ok := strings.Cut(arg, "@"); ok {
-		return name, address
-	}
-	return "", arg
-}
-
 func (f *uplinkFlags) options(name, address string) (opts uplink.Options, err error) {
 	if name != "" && !proto.ValidName(name) {
 		return opts, usagef("%q is not a name; use 1 to %d of A-Z, a-z and 0-9", name, proto.MaxName)
@@ -52,7 +43,7 @@ func (f *uplinkFlags) options(name, address string) (opts uplink.Options, err er
 
 // withUplink calls use with a running uplink to [NAME@]HOST[:PORT].
 func (f *uplinkFlags) withUplink(ctx context.Context, arg string, use func(context.Context, *uplink.Uplink) error) error {
-	opts, err := f.options(splitName(arg))
+	opts, err := f.options(uplink.SplitName(arg))
 	if err != nil {
 		return err
 	}

@@ -115,6 +115,9 @@ func (c *Chat) tell(format string, args ...any) { c.note(c.Current, Note, format
 func (c *Chat) warn(format string, args ...any) { c.note(c.Current, Problem, format, args...) }
 
 func (c *Chat) hear(m client.Message) {
+	if c.confirm(m) {
+		return
+	}
 	e := NewEntry(Heard, m)
 	c.ring = c.ring || c.opts.Bell == BellAll || c.opts.Bell == BellPrivate && m.Private
 	others := slices.DeleteFunc(c.speakers, func(name string) bool { return name == e.Sender })

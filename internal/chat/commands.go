@@ -73,9 +73,8 @@ func (c *Chat) serverCommands() []Command {
 		Name: "joke", Help: "ask the server for a joke", Unless: c.offline, Sends: bare(proto.Joke),
 		then: func(a uplink.Answer) { c.tell("%s", a.Joke) },
 	}, {
-		Name: "search", Args: "WORDS", Help: "find public messages", Key: "Ctrl+F", then: c.found,
+		Name: "search", Args: "WORDS", Help: "find public messages", Key: "Ctrl+F", Sends: searchFor, Run: c.search,
 		Unless: func() string { return c.lacks(proto.Search) },
-		Sends:  func(words string) proto.Command { return proto.Command{Verb: proto.Search, Text: []byte(words)} },
 	}, {
 		Name: "history", Help: "load older public messages", Unless: c.noOlder, Sends: c.olderPage,
 		Run: func(string) { c.LoadOlder() },
@@ -101,7 +100,7 @@ func (c *Chat) localCommands() []Command {
 		Name: "close", Help: "close this conversation", Run: func(string) { c.close(c.Current) },
 		Unless: func() string { return If(c.Current.Partner == Everyone, "this conversation stays open") },
 	}, {
-		Name: "connect", Args: "[HOST[:PORT]]", Help: "connect now, or to another server", Run: c.connect,
+		Name: "connect", Args: "[ADDRESS]", Help: "connect now, or to another server", Run: c.connect,
 	}, {
 		Name: "disconnect", Help: "go offline", Run: func(string) { c.Uplink.Disconnect() },
 		Unless: func() string { return If(c.Status.State == uplink.Offline, "you are offline") },
@@ -123,16 +122,17 @@ func Split(text string) (word, rest string) {
 	return word, strings.TrimSpace(rest)
 }
 
-// IsCommand reports whether a typed line is a command. Two slashes begin a message.
+// IsCommand reports whether a typed line is a command. Two slashes begin a message. So does
+// a space, except before /msg: that slip would publish a private message.
 func IsCommand(line string) bool {
-	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//")
+	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//") || strings.HasPrefix(strings.TrimSpace(line), "/msg ")
 }
 
 // Enter runs a typed line. If it returns an error for the user, nothing has happened.
 func (c *Chat) Enter(line string) error {
 	switch {
 	case IsCommand(line):
-		return c.run(Split(line[1:]))
+		return c.run(Split(strings.TrimSpace(line)[1:]))
 	case strings.TrimSpace(line) == "":
 	case c.Current.Partner == Results:
 		return c.run("search", line)
@@ -214,15 +214,26 @@ func (c *Chat) inbox(a uplink.Answer) {
 	}
 }
 
-// found shows the results of a search, with the best one next to the input.
-func (c *Chat) found(a uplink.Answer) {
+func searchFor(words string) proto.Command {
+	return proto.Command{Verb: proto.Search, Text: []byte(words)}
+}
+
+// search shows the best result next to the input. It opens the results at once, because a
+// late answer must not change where typed text goes.
+func (c *Chat) search(words string) {
 	if c.Print == nil {
 		c.close(c.find(Results))
+		c.with(Results).origin = c.Current.Partner
 		c.Current = c.with(Results)
 	}
-	slices.Reverse(a.Messages)
-	c.quote(c.Current, a.Messages)
-	c.tell("Found %s with %q.", Count(len(a.Messages), "message"), a.Request.Text)
+	conv := c.Current
+	c.request(&uplink.Request{Command: searchFor(words)}, func(a uplink.Answer) {
+		if c.succeeded(a) {
+			slices.Reverse(a.Messages)
+			c.quote(conv, a.Messages)
+			c.note(conv, Note, "Found %s with %q.", Count(len(a.Messages), "message"), words)
+		}
+	})
 }
 
 func (c *Chat) noOlder() string {

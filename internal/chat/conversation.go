@@ -120,7 +120,8 @@ type Conversation struct {
 	Read    int // the index of the first entry that the user has not seen
 	Unread  int // the number of new messages from there on
 
-	before int64 // the server may have messages before this ID; 0 if it has none
+	before int64  // the server may have messages before this ID; 0 if it has none
+	origin string // the partner to return to when the user closes it
 }
 
 // Title returns the clean name of the conversation. The @ exposes a user called "everyone".
@@ -171,7 +172,7 @@ func (c *Chat) with(partner string) *Conversation {
 func (c *Chat) close(conv *Conversation) {
 	c.Conversations = slices.DeleteFunc(c.Conversations, func(other *Conversation) bool { return other == conv })
 	if c.Current == conv {
-		c.Current = c.with(Everyone)
+		c.Current = c.with(conv.origin)
 	}
 }
 

@@ -4,10 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
+	"parley/client"
 	"parley/internal/chat/uplink"
 )
+
+// perhaps begins the failure of a message that has left without an answer.
+const perhaps = "perhaps "
 
 // Paste is lines that leave one after the other, each as a message.
 type Paste struct {
@@ -58,12 +63,30 @@ func (c *Chat) send(e *Entry, patient bool) *uplink.Request {
 func (c *Chat) fail(e *Entry, err error) {
 	e.Failure = "not sent: " + reason(err)
 	if errors.Is(err, uplink.ErrUnanswered) {
-		e.Failure = "perhaps " + e.Failure
+		e.Failure = perhaps + e.Failure
 	}
 	c.failed = append(c.failed, e)
 	if c.Print != nil {
 		c.Print(e)
 	}
+}
+
+// confirm reports whether m is an own message whose answer was lost, and then removes its
+// failure. Otherwise the user would see it twice after a catch-up, and could send it again.
+func (c *Chat) confirm(m client.Message) bool {
+	i := slices.IndexFunc(c.failed, func(e *Entry) bool {
+		return e.Sender == m.Sender && e.Partner == Everyone && strings.TrimSpace(e.Text) == m.Text && strings.HasPrefix(e.Failure, perhaps)
+	})
+	if i < 0 || m.Private {
+		return false
+	}
+	e := c.failed[i]
+	e.Failure, c.failed = "", slices.Delete(c.failed, i, i+1)
+	c.log(e)
+	if c.Print != nil {
+		c.tell("Your message has arrived: %s", e.Text)
+	}
+	return true
 }
 
 // say sends typed text. Plain mode cannot tell it from a paste, so there it is patient.

@@ -154,8 +154,10 @@ func (d *display) completer(ctx context.Context) completer {
 
 func (d *display) enter(line string) {
 	if err := d.Enter(line); err != nil {
-		d.unsent = true
 		d.println("! " + chat.Clean(err.Error()))
+		if d.opts.Script { // after "/mgs bob", the next line would go to everyone
+			d.err = cmp.Or(d.err, ErrUnsent)
+		}
 	}
 	if d.editor != nil {
 		d.editor.SetPrompt(chat.Clean(d.Current.Partner) + prompt)

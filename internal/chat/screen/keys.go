@@ -82,9 +82,9 @@ func (m *model) edit(key tea.KeyPressMsg) {
 	case name == "tab":
 		input.complete(m.Complete)
 	case name == "up":
-		input.recall(m.history, 1)
+		input.recall(m.tab().history, 1)
 	case name == "down":
-		input.recall(m.history, -1)
+		input.recall(m.tab().history, -1)
 	case name == "pgup":
 		m.scroll(m.focused(), -m.page())
 	case name == "pgdown":
@@ -111,7 +111,7 @@ func (m *model) submit() {
 	case len(lines) > 1 && !chat.IsCommand(line):
 		m.sendLines(splitLines(strings.TrimPrefix(line, "/")))
 	case m.enter(strings.Join(lines, " ")):
-		m.remember(line)
+		t.remember(line)
 		t.input.set("")
 		if m.mode == typing && t.top == top { // unless the command has moved the view
 			t.held = false
@@ -133,13 +133,13 @@ func (m *model) invoke(cmd chat.Command, args string) {
 
 // replaceInput puts a text into the input. The old one goes into the history.
 func (m *model) replaceInput(text string) {
-	m.remember(m.tab().input.text())
+	m.tab().remember(m.tab().input.text())
 	m.tab().input.set(text)
 }
 
-func (m *model) remember(line string) {
+func (t *tab) remember(line string) {
 	if line != "" {
-		m.history = slices.Compact(append(m.history, line))
+		t.history = slices.Compact(append(t.history, line))
 	}
 }
 

@@ -39,7 +39,6 @@ type model struct {
 	tabs    map[*chat.Conversation]*tab
 	wire    wire
 	palette palette
-	history []string // entered lines, oldest first
 	pasted  []string // lines that wait for the user's consent
 	notice  string   // styled; it stays until the next key
 }
@@ -47,9 +46,10 @@ type model struct {
 // tab is the state of the screen for one conversation.
 type tab struct {
 	pane
-	input  editor
-	marker int  // the user stopped reading before this entry
-	behind bool // there have been unread messages since the marker was set
+	input   editor
+	history []string // entered lines, oldest first; a shared one would offer private lines to everyone
+	marker  int      // the user stopped reading before this entry
+	behind  bool     // there have been unread messages since the marker was set
 }
 
 const noMarker = math.MinInt

@@ -359,3 +359,19 @@ func BenchmarkFrame(b *testing.B) {
 		})
 	}
 }
+
+func TestPrivateTextStaysPrivate(t *testing.T) {
+	for _, keys := range []string{
+		"^nsecret<enter>^n<up><enter>",
+		"^nsecret^c^n<up><enter>",
+		" /msg bob secret<enter>",
+	} {
+		m := online(80, 24)
+		m.hear("privmsg", "bob", "hi")
+		public := m.Conversations[0]
+		before := public.Size()
+		if m.keys(keys); public.Size() != before {
+			t.Errorf("%s went to everyone:\n%s", keys, m.text())
+		}
+	}
+}

@@ -3,6 +3,7 @@ package uplink
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -128,6 +129,10 @@ func diagnose(err error) error {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		return errors.New("the server does not answer")
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return errors.New("this port does not use TLS")
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		return fmt.Errorf("the certificate is not trusted (see --tls-ca): %w", err)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return errors.New("no server listens there")
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):

@@ -7,9 +7,11 @@ package uplink
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -47,6 +49,7 @@ type Uplink struct {
 
 	mu      sync.Mutex // guards this group
 	address string     // of the server that the user wants; empty: none
+	rename  string     // replaces name in the next series, unless it is empty
 	queue   []*Request
 	hangUp  context.CancelFunc // ends the present series of connections
 	wake    context.CancelFunc // ends the wait for a request
@@ -56,6 +59,7 @@ type Uplink struct {
 	status Status
 	name   string // that the user wants
 	last   int64  // ID of the newest public message
+	inbox  bool   // the server's inbox may have messages, which end with the connection
 }
 
 // New returns an uplink that connects when it runs.
@@ -101,11 +105,19 @@ func (u *Uplink) Withdraw(r *Request) bool {
 	return i >= 0
 }
 
-// Connect ends the present connection and connects to address at once.
-func (u *Uplink) Connect(address string) {
+// SplitName splits [NAME@]HOST[:PORT].
+func SplitName(target string) (name, address string) {
+	if name, address, ok := strings.Cut(target, "@"); ok {
+		return name, address
+	}
+	return "", target
+}
+
+// Connect ends the present connection and connects to [NAME@]HOST[:PORT] at once.
+func (u *Uplink) Connect(target string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.address = address
+	u.rename, u.address = SplitName(target)
 	u.hangUp()
 }
 
@@ -120,7 +132,7 @@ func (u *Uplink) Run(ctx context.Context) {
 		series, hangUp := context.WithCancel(ctx)
 		u.mu.Lock()
 		address := u.address
-		u.hangUp = hangUp
+		u.name, u.hangUp = cmp.Or(u.rename, u.name), hangUp
 		u.mu.Unlock()
 		if address == "" {
 			u.enter(Offline, nil)

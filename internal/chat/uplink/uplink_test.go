@@ -13,6 +13,7 @@ import (
 
 	"parley/client"
 	"parley/internal/chat/uplink"
+	"parley/proto"
 )
 
 // greeting is the beginning of a connection to a server without extensions.
@@ -132,6 +133,17 @@ func TestNoReconnectIfUnwelcome(t *testing.T) {
 	}
 }
 
+func TestConnectWithAnotherName(t *testing.T) {
+	banned := "> help|supported login|> login ann|cmderr banned|close"
+	run(t, []string{banned, strings.ReplaceAll(greeting, "ann", "bea")}, func(t *testing.T, u *uplink.Uplink) {
+		reach(t, u, uplink.Offline)
+		u.Connect("bea@there")
+		if s := reach(t, u, uplink.Online); s.Name != "bea" || s.Address != "there" {
+			t.Errorf("got %q at %q", s.Name, s.Address)
+		}
+	})
+}
+
 func TestBackoffGrowsWithJitter(t *testing.T) {
 	run(t, nil, func(t *testing.T, u *uplink.Uplink) {
 		waits := make(map[time.Duration]bool)
@@ -207,4 +219,28 @@ func TestPace(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The inbox ends with its connection. A catch-up has neither its private messages nor the
+// public ones from before an own message.
+//
+// Rules: P-41
+func TestLostInboxIsAGap(t *testing.T) {
+	const (
+		help  = "> help|supported stamp history|"
+		login = "> stamp|modeok|> history since 0|history 0|> login ann|loginok|> users|users ann"
+		first = help + "> history 1|history 0|" + login + "|> sync|modeok|> async|modeok"
+	)
+	for last, answer := range map[proto.Verb]string{proto.Joke: "|> joke|joke ha", proto.Inbox: "|> inbox|inbox 0"} {
+		run(t, []string{first + answer + "|> users|close", help + login}, func(t *testing.T, u *uplink.Uplink) {
+			for _, verb := range []proto.Verb{proto.Sync, proto.Async, last} {
+				u.Send(&uplink.Request{Command: proto.Command{Verb: verb}})
+			}
+			reach(t, u, uplink.Waiting)
+			reach(t, u, uplink.Connecting)
+			if _, gap := (<-u.Events()).(uplink.Gap); gap != (last != proto.Inbox) {
+				t.Errorf("after %s: gap is %v", last, gap)
+			}
+		})
+	}
 }

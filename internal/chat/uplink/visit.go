@@ -60,9 +60,10 @@ func (v *visit) greet(ctx context.Context) error {
 	if fatal(err) != nil {
 		return err
 	}
-	if v.status.known && (gap || err != nil) {
+	if v.status.known && (gap || err != nil || v.inbox) {
 		v.emit(Gap{})
 	}
+	v.inbox = false
 	if v.name != "" {
 		if v.status.Err = v.login(ctx); fatal(v.status.Err) != nil {
 			return v.status.Err
@@ -206,11 +207,13 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 	case proto.Sync:
 		a.Err = v.conn.Sync(ctx)
 		v.status.Sync = v.status.Sync || a.Err == nil
+		v.inbox = v.inbox || a.Err == nil
 	case proto.Async:
 		a.Err = v.conn.Async(ctx)
 		v.status.Sync = v.status.Sync && a.Err != nil
 	case proto.Inbox:
 		a.Messages, a.Err = v.conn.Inbox(ctx)
+		v.inbox = v.inbox && (v.status.Sync || a.Err != nil)
 		v.pass(a.Messages...)
 	case proto.History:
 		page, err := v.conn.History(ctx, cmd.Page)
