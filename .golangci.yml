@@ -331,7 +331,7 @@ linters:
         linters: [revive]
         text: ^(function-length|file-length-limit|cognitive-complexity)
       # TestMain ends the test program; the tools of ci have mains of their own.
-      - path: (^cmd/parley/main|^ci/[a-z]+/main|_test)\.go$
+      - path: (^cmd/parley/main|^ci/[a-z]+/main|^packaging/main|_test)\.go$
         linters: [forbidigo]
         text: os\.Exit
       - path-except: _test\.go$

@@ -5,7 +5,7 @@ FUZZTIME ?= 30s
 SIMTIME ?= 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help run build check test lint words grade-class course-steps fuzz sim sim-mutants bench growth scaling docs soak soak-busy faults peers mutants vuln
+.PHONY: help run build dist dist-test check test lint words grade-class course-steps fuzz sim sim-mutants bench growth scaling docs soak soak-busy faults peers mutants vuln
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-11s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -15,6 +15,15 @@ run: ## start a server; ARGS="--spam-rate 0" sets its flags
 
 build: ## build bin/parley, static
 	CGO_ENABLED=0 go build -trimpath -o bin/parley ./cmd/parley
+
+dist: ## archives, packages and images in dist/; ARGS="-version 1.0.0 -platforms linux/amd64"
+	rm -rf dist
+	CGO_ENABLED=0 go run -C packaging -trimpath . $(ARGS)
+
+dist-test: ## check the files of all platforms, and the package in a new Debian; needs root
+	@ci/debian.sh
+	@ci/packages.sh all
+	@ci/install.sh
 
 check: build ## vet and the short tests, a few minutes; needs only Go
 	go vet ./...

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 rm -rf build # results of an earlier round
 mkdir build
 
-steps="debian mod format lint words vet cross page fuzz bench sim race plain lab e2e"
+steps="debian mod format lint words vet cross page fuzz bench sim race plain lab e2e packages"
 
 for name in ${SKIP-}; do
 	case " $steps " in

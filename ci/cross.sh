@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+export GOFLAGS=-trimpath # shares the cache with make dist
 for target in windows/amd64 darwin/arm64; do
 	echo "$target"
 	export GOOS=${target%/*} GOARCH=${target#*/} CGO_ENABLED=0

@@ -37,6 +37,10 @@ need_daemon() {
 	) || status=1
 }
 
+need lintian lintian        # checks the Debian package
+need rpm rpm                # reads the RPM package
+need umoci umoci            # unpacks the container image
+need systemd-analyze systemd # checks the units
 need nc netcat-openbsd      # a student's conversation with the server
 need gcc gcc libc6-dev      # links the race detector
 need xmllint libxml2-utils  # validates JUnit reports

@@ -109,7 +109,7 @@ program has clients, tools, and a checker for other people's programs.`,
 		{"Chat:", []*cobra.Command{newServe(w), newChat(w), newMenu(w), newSend(w), newListen(w)}},
 		{"Check:", []*cobra.Command{newCheck(w), newGrade(w), newTap(w), newReplay(w), newDoctor(w), newZoo(w)}},
 		{"Course:", []*cobra.Command{newCourse(w), newSum(w)}},
-		{"Operate:", []*cobra.Command{newAdmin(w), newLoad(w), newHistory(w), newCluster(w)}},
+		{"Operate:", []*cobra.Command{newAdmin(w), newLoad(w), newHistory(w), newCluster(w), newConfig(w), newHealth(w)}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
 		for _, cmd := range group.commands {

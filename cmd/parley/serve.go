@@ -145,6 +145,7 @@ func (f *serveFlags) others(flags *pflag.FlagSet) {
 	f.logFormat = choice{"text", []string{"text", "json"}}
 	f.logLevel = logLevels()
 	flags.StringVar(&f.jokes, "jokes", "", "`file` with jokes, one per line (default built-in jokes)")
+	flags.StringVar(&f.opts.Downloads, "downloads", "", "`folder` with a release of parley to offer at /get")
 	flags.Var(&f.logFormat, "log-format", "format of the log on standard error")
 	flags.Var(&f.logLevel, "log-level", "lowest level to log")
 	flags.StringVar(&f.addrFile, "addr-file", "", "write all addresses to this `file` when ready")
@@ -164,7 +165,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	level.Set(f.level())
 	f.opts.Log = f.logger(log, level)
 	boardPath := f.openBoard()
-	srv, err := server.Listen(f.opts)
+	srv, err := listen(f.opts)
 	if err != nil {
 		return f.explain(err)
 	}
@@ -185,7 +186,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	}
 	srv.Start()
 	ctx = hangups.watch(ctx, func() { op.handle(control.Request{Command: "reload"}) })
-	<-ctx.Done()
+	supervised(ctx, srv.Ping, f.opts.Log)
 	stopControl()
 	f.shutdown(srv)
 	return nil

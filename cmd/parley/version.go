@@ -8,8 +8,11 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// version is the release; a build of a release sets it.
-var version = "0.1.0-dev"
+// The build of a release sets these.
+var (
+	version      = "0.1.0-dev"
+	commit, date string // the date is that of the commit, so that builds are reproducible
+)
 
 func newVersion(w world) *cobra.Command {
 	return &cobra.Command{
@@ -28,16 +31,16 @@ func buildVersion() string {
 	return fmt.Sprintf("parley %s%s %s %s/%s", version, revision(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
-// revision is the commit of this build, if the build knows it.
+// revision is the commit of this build and its date, if the build knows them.
 func revision() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return ""
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			return " (" + s.Value[:min(len(s.Value), 12)] + ")"
+	known := map[string]string{"vcs.revision": commit, "vcs.time": date}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			known[s.Key] = s.Value
 		}
 	}
-	return ""
+	if known["vcs.revision"] == "" {
+		return ""
+	}
+	return fmt.Sprintf(" (%.12s, %.10s)", known["vcs.revision"], known["vcs.time"])
 }

@@ -1,7 +1,7 @@
 # This file starts three NATS servers and two nodes of one chat on one machine:
 #
-#   CGO_ENABLED=0 go build -trimpath -o docs/examples/parley ./cmd/parley
-#   docker compose -f docs/examples/compose.yaml up
+#   docker load -i parley_1.0.0_linux_amd64.oci.tar
+#   VERSION=1.0.0 docker compose -f docs/examples/compose.yaml up
 #
 # Then connect with "nc 127.0.0.1 1310" and "nc 127.0.0.1 1311". Only the chat ports are
 # published, so nobody outside can reach NATS.
@@ -16,14 +16,12 @@ x-nats: &nats
   networks: [inside]
 
 x-node: &node
-  image: alpine:3
+  image: parley:${VERSION}
+  pull_policy: never
   restart: on-failure
   read_only: true
-  user: "65534:65534"
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  volumes:
-    - ./parley:/parley:ro
   networks: [inside, outside]
   depends_on: [nats1, nats2, nats3]
   stop_grace_period: 10s
@@ -44,7 +42,6 @@ services:
   node1:
     <<: *node
     command: &serve
-      - /parley
       - serve
       - --sum=off
       - --web=off

@@ -50,10 +50,10 @@ func (c *Course) pages(language Language, programs []txtar.File) ([]txtar.File, 
 	return pages, err
 }
 
-// handout returns the protocol for students, who have the program parley but not its source.
+// handout returns the protocol for students.
 func handout() string {
 	_, text, _ := strings.Cut(docs.Handout, "-->\n\n") // after the note for contributors
-	return strings.ReplaceAll(text, "go run ./cmd/parley", "parley")
+	return text
 }
 
 func (p page) render(file string) (string, error) {

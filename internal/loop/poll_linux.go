@@ -291,9 +291,10 @@ func (l *Loop) Unlisten(ln *net.TCPListener) {
 	l.Do(func() {
 		for fd, s := range l.poller.socks {
 			if s != nil && s.listener == ln {
+				l.poller.rest(s) // closing is not enough while systemd has the socket open too
 				l.poller.socks[fd] = nil
 			}
 		}
-		_ = ln.Close() // also removes it from the poller
+		_ = ln.Close()
 	})
 }

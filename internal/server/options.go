@@ -4,7 +4,9 @@ import (
 	_ "embed"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
@@ -27,6 +29,12 @@ type Options struct {
 
 	Web   string // address of the page and its WebSocket, or Off; empty: DefaultWeb if it is free
 	Admin string // address of health, metrics and profiles, or Off; a port alone means loopback
+
+	// Inherited are open listeners, such as those from systemd. Each must have the address of a
+	// service, which then uses and closes it.
+	Inherited []*net.TCPListener
+
+	Downloads string // folder with the files of a release, which the page offers at /get; empty: none
 
 	Board     string                    // address of BoardPage, or Off; a port alone means loopback
 	BoardPage http.Handler              // shows a class what Observer has seen
@@ -142,6 +150,9 @@ func (o *Options) Validate() error {
 	}
 	if _, err := history.ParseRetention(o.HistoryRetention); err != nil {
 		return &OptionError{"history-retention", err.Error()}
+	}
+	if _, err := os.ReadDir(o.Downloads); o.Downloads != "" && err != nil {
+		return &OptionError{"downloads", err.Error() + "; name a folder with the files of a release"}
 	}
 	return o.validateTogether()
 }

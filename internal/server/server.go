@@ -23,7 +23,6 @@ import (
 	"parley/internal/loop"
 	"parley/internal/room"
 	"parley/internal/session"
-	"parley/internal/wire"
 )
 
 // Connections with a place do not get these reserved descriptors. The program itself
@@ -60,6 +59,8 @@ type Server struct {
 	bansFile string
 	services []*service
 	admin    *service // one of them, or nil: it is closed last
+	// inherited has the listeners of [Options.Inherited] that no service has taken.
+	inherited inherited
 	// maxVisits is the maximum number of HTTP connections to the page.
 	maxVisits int
 	proxies   Proxies
@@ -131,7 +132,7 @@ func Listen(opts Options) (*Server, error) {
 		s.loop.Stop()
 		return nil, err
 	}
-	if err := s.listen(opts); err != nil {
+	if err := s.listenWithInherited(opts); err != nil {
 		s.closeRoom(context.Background())
 		return nil, err
 	}
@@ -291,7 +292,7 @@ func (s *Server) listenFor(svc *service, silence time.Duration) (err error) {
 	if svc.address == Off {
 		return nil
 	}
-	if svc.listener, err = wire.Listen(context.Background(), svc.address, silence); err != nil {
+	if svc.listener, err = s.inherited.listen(svc.address, silence); err != nil {
 		return listenError(svc.option, svc.address, err)
 	}
 	if !svc.polled() {
@@ -344,6 +345,9 @@ func (s *Server) Start() {
 		s.running.Go(func() { s.certificate.follow(s.accepting.Done()) })
 	}
 }
+
+// Ping returns when the loop has had a turn. If the server is stuck, it does not return.
+func (s *Server) Ping() { s.loop.Do(func() {}) }
 
 // partTime is how long a stopping node waits for other nodes.
 const partTime = 3 * time.Second

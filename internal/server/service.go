@@ -45,7 +45,7 @@ type service struct {
 	visits  *gate              // for HTTP connections
 	private bool               // only for administrators
 
-	listener  *net.TCPListener
+	listener  *wire.Listener
 	accepting sync.WaitGroup
 	connected atomic.Int64 // connections that have a session
 }
@@ -83,7 +83,7 @@ func (svc *service) serve() error {
 		}
 		svc.accepting.Go(func() { _ = svc.http.Serve(ln) }) // ends with close
 	case svc.polled():
-		return s.loop.Listen(svc.listener, func(c *loop.Conn, remote netip.AddrPort) loop.Peer {
+		return s.loop.Listen(svc.listener.TCPListener, func(c *loop.Conn, remote netip.AddrPort) loop.Peer {
 			pauses.next = minPause
 			return s.admit(svc, c, remote, false, s.gate.enter(remote.Addr(), false))
 		}, pauses.after)
@@ -116,7 +116,7 @@ func (svc *service) close() {
 		_ = svc.http.Close()
 	}
 	if svc.polled() {
-		svc.server.loop.Unlisten(svc.listener)
+		svc.server.loop.Unlisten(svc.listener.TCPListener)
 	} else {
 		_ = svc.listener.Close() // a second call does nothing
 	}

@@ -16,9 +16,25 @@ import (
 //
 // Rules: P-11, P-71
 func TestSocketOptionsOfAcceptedConnections(t *testing.T) {
+	t.Run("opened", func(t *testing.T) { checkListeners(t, false) })
+	t.Run("inherited", func(t *testing.T) { checkListeners(t, true) })
+}
+
+func checkListeners(t *testing.T, inherited bool) {
 	opts := options()
 	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
 	opts.TLSListen, opts.Web, opts.Admin = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
+	if inherited {
+		var config net.ListenConfig
+		config.SetMultipathTCP(false) // like systemd
+		for _, address := range []*string{&opts.Listen, &opts.TLSListen, &opts.Sum, &opts.Web, &opts.Admin} {
+			ln, err := config.Listen(t.Context(), "tcp", *address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			*address, opts.Inherited = ln.Addr().String(), append(opts.Inherited, ln.(*net.TCPListener))
+		}
+	}
 	_, addrs := start(t, opts)
 	insecure := &tls.Config{InsecureSkipVerify: true} // what it says is no matter here
 	for service, speak := range map[string]struct {

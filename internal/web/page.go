@@ -85,12 +85,17 @@ func newFile(content []byte, kind string) *file {
 	return &file{content, small.Bytes(), kind, `"` + hex.EncodeToString(sum[:8]) + `"`}
 }
 
-// ServeHTTP implements [http.Handler].
-func (files Files) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	header := w.Header()
+// protect sets the headers that restrict what a browser does with an answer.
+func protect(header http.Header) {
 	header.Set("Content-Security-Policy", policy)
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "no-referrer")
+}
+
+// ServeHTTP implements [http.Handler].
+func (files Files) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	header := w.Header()
+	protect(header)
 	f := files[r.URL.Path]
 	if f == nil {
 		http.NotFound(w, r)

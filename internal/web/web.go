@@ -15,6 +15,8 @@ type Options struct {
 	Refused func(header, value, allow string)
 	// Board makes the page say that a class board shows who is connected.
 	Board bool
+	// Downloads, if not empty, is a folder with the files of a release. /get offers them.
+	Downloads string
 	// Serve runs a session over a connection until it is closed. Before it closes that,
 	// it may call end: the close frame tells why.
 	Serve func(nc net.Conn, end func(Ending))
@@ -31,6 +33,10 @@ func New(opts Options) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ws", h.socket)
 	mux.HandleFunc("POST /ws", h.socket) // a page asks why it was refused: browsers send Origin with POST
+	if opts.Downloads != "" {
+		mux.HandleFunc("GET /get", downloads(opts.Downloads).list)
+		mux.HandleFunc("GET /get/{file...}", downloads(opts.Downloads).send)
+	}
 	mux.Handle("GET /", chatPage(opts.Board))
 	return h.ownHost(mux)
 }
