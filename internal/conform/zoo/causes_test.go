@@ -11,7 +11,10 @@ import (
 	"parley/internal/conform/zoo"
 )
 
-var pairs = flag.Int("pairs", 5, "how many clients, and how many servers, with two random mistakes to check; -1 is all")
+var (
+	pairs    = flag.Int("pairs", 5, "how many clients, and how many servers, with two random mistakes to check; -1 is all")
+	pairSeed = flag.Uint64("pair-seed", 1, "chooses the pairs")
+)
 
 // Every cause that a report names is true, also if the program has two mistakes. [TestMistakes]
 // looks at programs with one. `-args -pairs -1` runs all pairs, which takes hours.
@@ -59,6 +62,6 @@ func someOf(names []string, n int) []string {
 	if n < 0 {
 		return names
 	}
-	rand.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	rand.New(rand.NewPCG(*pairSeed, 0)).Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
 	return names[:min(n, len(names))]
 }
