@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  timeout: 5m
+  timeout: 15m
   # The rules below name files from the root of the repository.
   relative-path-mode: cfg
 
