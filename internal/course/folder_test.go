@@ -133,7 +133,8 @@ func TestPagesOfACourse(t *testing.T) {
 	c.Client = course.Part{Step: 6, Port: 4711, Due: "Friday", Text: "Work in **pairs**.", Points: map[string]int{"2": 0, "3": 10}}
 	dir := folder(t, c, course.Languages()[1])
 	for page, want := range map[string][]string{
-		"README.md": {"# Networks", "Ask in room 12.", "(assignment/client.md), due Friday"},
+		"protocol.md": {"port **4711**"},
+		"README.md":   {"# Networks", "Ask in room 12.", "(assignment/client.md), due Friday"},
 		"assignment/client.md": {
 			"by Friday", "**pairs**", "parley menu chat.example:4711", "`java client/ChatClient.java`", "`connectToServer`",
 			"**Check (10 points):** `parley course check client --step 3`", "## Step 6",

@@ -33,7 +33,11 @@ type page struct {
 
 // pages returns the text of the assignment, for a student with these programs.
 func (c *Course) pages(language Language, programs []txtar.File) ([]txtar.File, error) {
-	pages := []txtar.File{{Name: "protocol.md", Data: []byte(handout())}}
+	ports := strings.NewReplacer(
+		strconv.Itoa(Default().Client.Port), strconv.Itoa(c.Client.Port),
+		strconv.Itoa(Default().SumClient.Port), strconv.Itoa(c.SumClient.Port),
+	)
+	pages := []txtar.File{{Name: "protocol.md", Data: []byte(ports.Replace(handout()))}}
 	err := fs.WalkDir(pageFiles, "pages", func(file string, d fs.DirEntry, err error) error {
 		name := strings.TrimPrefix(file, "pages/")
 		p := page{Course: c, Language: language, Name: conform.Target(strings.TrimSuffix(path.Base(file), ".md"))}

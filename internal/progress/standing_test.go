@@ -138,7 +138,7 @@ func TestStepsThatAreOff(t *testing.T) {
 	s := newStudent(t, "python")
 	s.Course.Client.Step, s.Course.Client.Points = 4, map[string]int{"4": 0}
 	s.solve(conform.Client, 3)
-	s.check(conform.Client, 0, " ✓✓✓ ", "All steps pass.")
+	s.check(conform.Client, 0, " ✓✓✓ ", "All steps pass.", "The next part is in assignment/server.md.")
 }
 
 func TestCompilersFirstError(t *testing.T) {

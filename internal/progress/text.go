@@ -141,6 +141,9 @@ func (s *Standing) hides() bool {
 // task quotes the assignment.
 func (v *Screen) task(s *Standing) {
 	p, next := s.Program, s.Next()
+	if later := p.Course.Parts[slices.Index(p.Course.Parts, p.Part)+1:]; next == 0 && len(later) > 0 {
+		v.printf("\nThe next part is in %s.\n", course.Page(later[0]))
+	}
 	if next == 0 || s.isDown() {
 		return
 	}

@@ -71,6 +71,8 @@ func TestWatch(t *testing.T) {
 
 	s.solve(conform.Server, 3)
 	w.sees("step 3 passes now", "All steps pass.")
+	s.solve(conform.Server, 1, "connection.close()", "pass")
+	w.sees("Step 3, which worked, is broken.")
 	s.solve(conform.Server, 3, "while True:", "while True")
 	w.sees("SyntaxError", "It does not build.")
 	s.solve(conform.Server, 3, "import socket", "")
@@ -81,7 +83,7 @@ func TestWatch(t *testing.T) {
 	s.solve(conform.Server, 3, "import time", "import time; time.sleep(600)")
 	w.sees("Checking the server")
 	s.solve(conform.Client, 1) // while the server hangs
-	if screen := w.sees("Checking the client", "All steps pass."); strings.Contains(screen, "server") {
+	if screen := w.sees("Checking the client", "All steps pass."); strings.Contains(screen, "server ") {
 		t.Errorf("a save must cancel the run, and check only its own part:\n%s", screen)
 	}
 

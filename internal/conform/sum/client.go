@@ -45,7 +45,7 @@ var scriptChecks = []*conform.Check{
 	{
 		ID: "sumclient-asks", Rule: proto.S1, Points: 3,
 		Title: "The client connects and asks for the sum of two numbers, as in 12+34",
-		Hint:  "The port is wrong, there are spaces around the plus, or the client does not flush its writer.",
+		Hint:  "The client does not connect yet, or to another port. Or it does not flush its request, or has spaces in it.",
 		TestClient: func(t *conform.ClientT) {
 			p := start(t)
 			p.Ignore()
