@@ -7,12 +7,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 )
 
 // Old is added to the name of a file that [Backup] or [Restore] replaces. One mistake then
 // destroys nothing, such as a backup of a history that has just been lost.
 const Old = ".old"
+
+// unfinished and a random number are added to the name of a copy until it is checked.
+const unfinished = ".unfinished-"
 
 // backupRetry is the longest pause after a failed backup.
 const backupRetry = 10 * time.Minute
@@ -31,7 +35,7 @@ func backup(ctx context.Context, name, to string) (messages int64, err error) {
 	if isPartOf(name, to) || isPartOf(name, to+Old) || hasLog(to) {
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
-	return replace(ctx, to, name, func(string) error { return nil })
+	return replace(ctx, to, name, func(*os.File) error { return nil })
 }
 
 // Restore replaces a history file by the contents of a backup, and returns the number of
@@ -51,9 +55,10 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 	if missing != nil {
 		owner = filepath.Dir(l.name)
 	}
-	messages, err = replace(ctx, l.name, from, func(draft string) error {
-		err := readWrite(draft, func(f *file) error { return f.change(lostUpTo, now.UnixMicro()) })
-		return errors.Join(err, os.Chmod(draft, l.held.Mode()), ownLike(draft, owner))
+	messages, err = replace(ctx, l.name, from, func(draft *os.File) error {
+		err := readWrite(draft.Name(), func(f *file) error { return f.change(lostUpTo, now.UnixMicro()) })
+		// Not by name: the folder's owner could make root change any file, through a link.
+		return errors.Join(err, draft.Chmod(l.held.Mode()), ownLike(draft, owner))
 	})
 	if err == nil {
 		return messages, nil
@@ -66,17 +71,17 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 
 // replace puts a copy of the history file from in the place of name. finish may change the
 // copy before that.
-func replace(ctx context.Context, name, from string, finish func(draft string) error) (messages int64, err error) {
+func replace(ctx context.Context, name, from string, finish func(draft *os.File) error) (messages int64, err error) {
 	if old, err := os.Stat(name); err == nil && !old.Mode().IsRegular() {
 		return 0, fmt.Errorf("%s is not a regular file: give the name of a file", name)
 	}
-	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".unfinished-*")
+	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+unfinished+"*")
 	if err != nil {
 		return 0, err
 	}
 	defer os.Remove(draft.Name()) // fails if the file has been renamed
 	if messages, err = copyChecked(ctx, draft.Name(), from); err == nil {
-		err = errors.Join(finish(draft.Name()), draft.Sync())
+		err = errors.Join(finish(draft), draft.Sync())
 	}
 	if err := errors.Join(err, draft.Close()); err != nil {
 		return 0, err
@@ -150,6 +155,7 @@ func (l *Log) BackedUp() int64 { return l.backedUp.Load() }
 // backUp writes a backup whenever one is due. At first it goes by the time of the existing
 // one, so restarts neither delay backups nor add any.
 func (l *Log) backUp() {
+	removeUnfinished(l.opts.Backup)
 	var pause time.Duration
 	if info, err := os.Stat(l.opts.Backup); err == nil && info.Mode().IsRegular() && !isPartOf(l.lock.name, l.opts.Backup) {
 		pause = l.opts.BackupEvery - max(time.Since(info.ModTime()), 0)
@@ -165,6 +171,18 @@ func (l *Log) backUp() {
 		if err := l.backUpNow(); err != nil && l.life.Err() == nil {
 			pause = min(pause, backupRetry)
 			l.log.Error("could not back up the history", "file", l.opts.Backup, "error", err, "retry_in", pause)
+		}
+	}
+}
+
+// removeUnfinished removes the copies that killed servers have left. Otherwise a server that
+// crashes soon after each start would fill the disk.
+func removeUnfinished(name string) {
+	folder := filepath.Dir(name)
+	entries, _ := os.ReadDir(folder) // the next backup reports a folder that does not work
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), filepath.Base(name)+unfinished) {
+			_ = os.Remove(filepath.Join(folder, entry.Name()))
 		}
 	}
 }

@@ -194,3 +194,19 @@ func TestRestoreOfAMissingFile(t *testing.T) {
 		}
 	}
 }
+
+// A server that is killed during a backup begins another at its next start, again and again.
+func TestKilledBackupsDoNotPileUp(t *testing.T) {
+	log, backup := make(firstLines, 10), filepath.Join(t.TempDir(), "backup[1].db")
+	stays := map[string]bool{".unfinished-1": false, ".unfinished-1-journal": false, "2.unfinished-1": true, history.Old: true}
+	for ending := range stays {
+		must(t, os.WriteFile(backup+ending, nil, 0o600))
+	}
+	open(t, history.Options{File: newFile(t), Backup: backup, BackupEvery: time.Hour, Log: slog.New(slog.NewTextHandler(log, nil))})
+	log.await(t, "backed up")
+	for ending, want := range stays {
+		if _, err := os.Stat(backup + ending); (err == nil) != want {
+			t.Errorf("%s: exists is %v, want %v", ending, !want, want)
+		}
+	}
+}

@@ -9,13 +9,13 @@ import (
 
 // ownLike gives a file the owner and group of another, if root runs the program. Otherwise a
 // server could not open what root has restored.
-func ownLike(name, other string) error {
+func ownLike(f *os.File, other string) error {
 	info, err := os.Stat(other)
 	if err != nil || os.Geteuid() != 0 {
 		return err
 	}
 	owner := info.Sys().(*syscall.Stat_t)
-	return os.Lchown(name, int(owner.Uid), int(owner.Gid))
+	return f.Chown(int(owner.Uid), int(owner.Gid))
 }
 
 // syncFolder waits until the names in a folder are on disk.
