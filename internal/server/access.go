@@ -13,6 +13,9 @@ import (
 // openGate prepares everything that decides who gets in.
 func (s *Server) openGate(opts Options) (err error) {
 	s.gate, s.maxVisits = newGate(s.maxConns(opts.MaxConns), opts.Admission), visitFiles()
+	if opts.Downloads != "" {
+		s.maxVisits = max(s.maxVisits/2, 1) // a download has a socket and a file open
+	}
 	s.proxies, s.headers = opts.Proxies, make(chan struct{}, maxHeaders)
 	if s.bansFile = opts.Bans; s.bansFile == "" {
 		return nil

@@ -101,6 +101,9 @@ func TestShareFiles(t *testing.T) {
 	if places := s.maxConns(10); places != 10 {
 		t.Errorf("%d places, want 10", places)
 	}
+	if err := s.openGate(Options{Downloads: "dist"}); err != nil || 2*s.maxVisits > visitFiles() {
+		t.Errorf("%d downloads, each with a socket and a file, share %d descriptors (%v)", s.maxVisits, visitFiles(), err)
+	}
 }
 
 // However many there is no place for, few of them take up a descriptor.
