@@ -20,7 +20,7 @@ func fingerprint(cert *x509.Certificate) string {
 // selfSignedAdvice says how users trust the certificate of --tls-self.
 func selfSignedAdvice(cert *x509.Certificate) string {
 	return "The certificate is self-signed, and new at each start. Browsers warn about it.\n" +
-		"Clients of parley trust it by its fingerprint:\n  --tls-ca " + fingerprint(cert) + "\n"
+		"Clients of parley connect to the TLS port, and trust it by its fingerprint:\n  --tls-ca " + fingerprint(cert) + "\n"
 }
 
 // pinnedTLS returns settings that trust only the certificate with this hash, under any name.

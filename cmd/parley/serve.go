@@ -51,7 +51,8 @@ You can also set each flag in the environment (PARLEY_SPAM_RATE=20 for --spam-ra
 in the TOML file of --config (spam-rate = 20). Flags override the environment, and the
 environment overrides the file.`,
 		Example: `  parley serve                                     for everybody who can reach this machine
-  parley serve --listen 127.0.0.1:1300 --sum off   for this machine only, without warm-up
+  parley serve --listen 127.0.0.1:1300 --sum off --web off
+                                                   only the chat, for this machine only
   parley serve --spam-rate 0 --idle-timeout 24h    with relaxed limits`,
 		Args: takes(0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return serve(cmd.Context(), &f, w) },
