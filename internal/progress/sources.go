@@ -20,8 +20,11 @@ type sources map[string]struct{ modified, size int64 }
 var (
 	// Only these files count. Others come from editors, builds and the programs themselves, so
 	// each check would cause the next.
-	extensions = strings.Fields(".toml .py .java .go .mod .c .h .cc .cpp .hpp .cs .fs .rs .js .mjs .ts .kt .scala .rb .php .swift .zig .hs .ex .exs .lua .pl .sh")
-	generated  = strings.Fields("build target obj out dist venv node_modules __pycache__")
+	extensions = []string{
+		".toml", ".py", ".java", ".go", ".mod", ".c", ".h", ".cc", ".cpp", ".hpp", ".cs", ".fs", ".rs",
+		".js", ".mjs", ".ts", ".kt", ".scala", ".rb", ".php", ".swift", ".zig", ".hs", ".ex", ".exs", ".lua", ".pl", ".sh",
+	}
+	generated = strings.Fields("build target obj out dist venv node_modules __pycache__")
 )
 
 // scan leaves out what it cannot read: an editor may be renaming it.
