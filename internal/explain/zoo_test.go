@@ -111,7 +111,9 @@ func converse(t *testing.T, address string) {
 	}
 }
 
-const conversation = `ann privmsg Anonymous2 psst
+// conversation begins with a fence: before its first answer, bob may not be a member (P-12).
+const conversation = `bob help
+ann privmsg Anonymous2 psst
 ann msg hi
 ann login ann
 bob login bob
