@@ -42,7 +42,7 @@ words: ## plain English in pages, comments and messages; ARGS="docs cmd" reads o
 grade-class: ## grade 60 programs of the zoo three times; the points must be the same; 10 minutes
 	go test -count=1 -timeout 30m -v -run '^TestGradeClass$$' ./cmd/parley -args -submissions 60 -gradings 3
 
-course-steps: ## check the course's solutions at every step, in all languages; 15 minutes
+course-steps: ## check the course's solutions at every step, in all languages
 	go test -count=1 -timeout 40m -parallel 4 -run '^TestSolutions$$' ./internal/progress -args -every-step
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
