@@ -180,10 +180,16 @@ func (f *file) transact(do func(*sql.Tx) error) error {
 // collection waits for that goroutine, and the whole chat with it. So we first change the same file
 // with a system call.
 func (f *file) awaitDisk(most time.Duration) error {
-	late := time.After(most)
+	ctx, cancel := context.WithTimeout(context.Background(), most)
+	defer cancel()
+	return f.askDisk(ctx)
+}
+
+// askDisk is awaitDisk until ctx ends.
+func (f *file) askDisk(ctx context.Context) error {
 	select {
 	case f.asking <- struct{}{}:
-	case <-late:
+	case <-ctx.Done():
 		return errHangs
 	}
 	answered := make(chan struct{})
@@ -195,7 +201,7 @@ func (f *file) awaitDisk(most time.Duration) error {
 	select {
 	case <-answered:
 		return nil
-	case <-late:
+	case <-ctx.Done():
 		return errHangs
 	}
 }

@@ -365,64 +365,6 @@ func TestStopStoresTheLast(t *testing.T) {
 	}
 }
 
-// The queue for a stuck disk is limited. When the disk works again, messages are stored
-// again.
-//
-// Rules: X-4
-func TestQueueIsBounded(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	unlock := lockFile(t, file)
-	line := []byte("msg bob " + strings.Repeat("x", 1<<20) + "\n")
-	queued := 0
-	for ; queued < 100; queued++ {
-		if _, _, waits := m.h.Append(line, 1); !waits {
-			break
-		}
-	}
-	if d := m.h.Disk(); queued != 15 || d.Refused != 1 || d.Err == nil { // of 16 MB
-		t.Errorf("%d messages of 1 MB are queued: %+v", queued, d)
-	}
-	unlock()
-	for m.h.Disk().Waiting > 0 {
-		_, saved := m.h.Store([]byte("msg bob next\n"), 1)
-		saved.Stored()
-	}
-	if _, saved := m.h.Store(line, 1); !saved.Stored() || m.h.Disk().Err != nil {
-		t.Errorf("%+v", m.h.Disk())
-	}
-}
-
-// Short messages fill the queue too: a sender with stamps waits for all before its own. While a
-// flood lasts, the log does not tell of each group that is stored.
-//
-// Rules: X-4
-func TestQueueOfShortMessagesIsBounded(t *testing.T) {
-	const most, block = 20_000, 100
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	unlock := lockFile(t, file)
-	wire := bytes.Repeat([]byte("msg bob x\n"), block)
-	for range most/block + 1 {
-		m.h.Append(wire, block)
-	}
-	if d := m.h.Disk(); d.Waiting != most || d.Refused != block || d.Err == nil {
-		t.Errorf("%+v", d)
-	}
-	unlock()
-	for {
-		d := m.h.Disk()
-		if failing := d.Err != nil; failing != (d.Waiting > 0) {
-			t.Fatalf("%+v", d)
-		}
-		if d.Waiting == 0 {
-			break
-		}
-		_, saved := m.h.Store([]byte("msg bob next\n"), 1)
-		saved.Stored()
-	}
-}
-
 func TestParseRetention(t *testing.T) {
 	for text, want := range map[string]history.Retention{
 		"": {}, "30d": {For: 720 * time.Hour}, "12h": {For: 12 * time.Hour}, "1": {Lines: 1}, "1000000": {Lines: 1_000_000},

@@ -19,7 +19,7 @@ type Options struct {
 	File        string    // a SQLite file; empty: memory alone
 	Retention   Retention // what the file keeps
 	MemoryLines int       // default [DefaultMemoryLines]
-	MemoryBytes int       // default [DefaultMemoryBytes]
+	MemoryBytes int       // also limits the queue for the disk; default [DefaultMemoryBytes]
 	Log         *slog.Logger
 	Now         func() time.Time // default [time.Now]
 
@@ -218,7 +218,7 @@ func (l *Log) forgetErased(ctx context.Context) error {
 	if l.file == nil {
 		return nil
 	}
-	if err := l.file.awaitDisk(lookTime); err != nil {
+	if err := l.file.askDisk(ctx); err != nil {
 		return err
 	}
 	var erasures int64
@@ -243,9 +243,9 @@ func (l *Log) Search(ctx context.Context, dst, words []byte, newest int64) ([]by
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
 		queue, stored := l.await(ctx, newest)
-		found, err := searchBatches(ctx, queue, string(words), newest, l.opts.ranked)
+		found, err := searchQueue(ctx, queue, string(words), newest, l.opts.ranked)
 		if err == nil {
-			err = l.file.awaitDisk(lookTime)
+			err = l.file.askDisk(ctx)
 		}
 		if err != nil {
 			return dst, err

@@ -50,11 +50,15 @@ type memory struct {
 }
 
 // add appends a batch. Then it drops the oldest ones that exceed the limits, but none that
-// is queued.
+// is queued. If a queued one is in the way, it drops b instead, unless that is queued too.
 func (m *memory) add(b *batch) {
 	m.push(b)
 	for m.batches[0].place != queued && m.isFull(m.batches[0].n) {
 		m.drop()
+	}
+	if b.place == nowhere && m.batches[0].place == queued && m.isFull(b.n) {
+		m.release(b)
+		m.batches = slices.Delete(m.batches, len(m.batches)-1, len(m.batches))
 	}
 }
 
@@ -72,14 +76,18 @@ func (m *memory) isFull(n int) bool {
 
 // drop drops the oldest batch.
 func (m *memory) drop() {
-	old := m.batches[0]
-	if old.place == nowhere {
-		m.lost = max(m.lost, old.last())
-	}
-	m.lines -= old.n
-	m.bytes -= len(old.wire)
+	m.release(m.batches[0])
 	m.batches[0] = nil // else its lines stay in memory
 	m.batches = m.batches[1:]
+}
+
+// release accounts for a batch that is dropped.
+func (m *memory) release(b *batch) {
+	if b.place == nowhere {
+		m.lost = max(m.lost, b.last())
+	}
+	m.lines -= b.n
+	m.bytes -= len(b.wire)
 }
 
 // forget drops all batches but those that are queued.

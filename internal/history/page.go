@@ -24,6 +24,9 @@ func (h *History) Search(_ context.Context, dst, _ []byte, _ int64) ([]byte, err
 // look bounds a look, and logs once that the archive cannot be read, until it can be. A
 // look that its client has canceled says nothing about the archive.
 func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, error)) ([]byte, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err // it may not even have a turn
+	}
 	limited, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
 	block, err := do(limited)

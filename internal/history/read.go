@@ -161,12 +161,20 @@ func isWord(r rune) bool {
 	return unicode.IsLetter(r) || unicode.IsNumber(r) || unicode.IsMark(r) || unicode.Is(unicode.Co, r)
 }
 
-// searchBatches is search in messages that are not in the file yet. SQLite searches them in
-// memory, so that a word there is what it is in the file.
-func searchBatches(ctx context.Context, batches []*batch, words string, newest int64, ranked int) ([]Message, error) {
-	if len(batches) == 0 {
-		return nil, nil
+// searchQueue is search in messages that are not in the file yet, the newest group first. An
+// index of all of them would need more memory than the queue itself.
+func searchQueue(ctx context.Context, queue []*batch, words string, newest int64, ranked int) (found []Message, _ error) {
+	for _, group := range slices.Backward(groupsOf(queue)) {
+		more, err := searchGroup(ctx, group, words, newest, ranked)
+		if found = append(found, more...); err != nil || len(fit(found, proto.MaxFound)) < len(found) {
+			return found, err
+		}
 	}
+	return found, nil
+}
+
+// searchGroup lets SQLite search batches in memory, so that a word there is what it is in the file.
+func searchGroup(ctx context.Context, batches []*batch, words string, newest int64, ranked int) ([]Message, error) {
 	db, err := sql.Open("sqlite", ":memory:")
 	if err != nil {
 		return nil, err

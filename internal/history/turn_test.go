@@ -273,11 +273,13 @@ func TestSearchWithAStuckDisk(t *testing.T) {
 }
 
 // brittle is an archive that fails on demand.
-type brittle struct{ err error }
+type brittle struct{ fail func() error }
 
-func (b *brittle) Before(context.Context, int64, int) ([]history.Message, error) { return nil, b.err }
+func (b *brittle) Before(context.Context, int64, int) ([]history.Message, error) {
+	return nil, b.fail()
+}
 
-func (b *brittle) After(context.Context, int64, int) ([]history.Message, error) { return nil, b.err }
+func (b *brittle) After(context.Context, int64, int) ([]history.Message, error) { return nil, b.fail() }
 func (b *brittle) Lost(context.Context) int64                                   { return 0 }
 
 // The log says once that the history cannot be read, and once that it can be again. A
@@ -287,7 +289,7 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 	archive, broken := new(brittle), errors.New("no connection")
 	h := history.New(archive, 10, 0, slog.New(slog.NewTextHandler(&log, nil)))
 	gone, cancel := context.WithCancel(t.Context())
-	cancel()
+	defer cancel()
 	for i, step := range []struct {
 		ctx  context.Context
 		err  error
@@ -300,7 +302,7 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 		{t.Context(), nil, ""},
 	} {
 		log.Reset()
-		archive.err = step.err
+		archive.fail = func() error { cancel(); return step.err }
 		if _, err := h.Page(step.ctx, nil, proto.Page{N: 1}, h.Newest()); !errors.Is(err, step.err) {
 			t.Errorf("step %d: %v, want %v", i, err, step.err)
 		}

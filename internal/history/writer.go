@@ -12,10 +12,8 @@ const (
 	// groupTime is the least time from one commit to the next: what arrives meanwhile goes
 	// to the disk together.
 	groupTime = 5 * time.Millisecond
-	// maxGroup bounds a group and maxQueued the queue, in bytes. batchCost is what a batch
-	// takes besides its lines.
+	// maxGroup bounds a group, in bytes. batchCost is what a batch takes besides its lines.
 	maxGroup  = 64 << 10
-	maxQueued = 16 << 20
 	batchCost = 128
 	// maxWaiting bounds the queue in messages. Short ones take SQLite longer than their size
 	// suggests, and a sender with stamps waits for all messages before its own.
@@ -33,7 +31,7 @@ var errSlow = errors.New("the disk is too slow: too much waits for it")
 
 // enqueue adds a batch to the queue if there is room. The lock is held.
 func (l *Log) enqueue(b *batch) {
-	if l.queued+b.cost() > maxQueued || l.disk.Waiting+b.n > maxWaiting {
+	if l.queued+b.cost() > l.opts.MemoryBytes || l.disk.Waiting+b.n > maxWaiting {
 		l.disk.Refused += uint64(b.n)
 		l.unkept = b.last()
 		l.note(errSlow)
@@ -106,14 +104,21 @@ func (l *Log) commit() {
 	l.mu.Lock()
 	waiting := l.queue
 	l.mu.Unlock()
-	for len(waiting) > 0 {
-		n, size := 0, 0
-		for ; n < len(waiting) && size < maxGroup; n++ {
-			size += waiting[n].cost()
-		}
-		l.store(waiting[:n])
-		waiting = waiting[n:]
+	for _, group := range groupsOf(waiting) {
+		l.store(group)
 	}
+}
+
+// groupsOf splits batches into groups of about maxGroup bytes.
+func groupsOf(batches []*batch) (groups [][]*batch) {
+	for len(batches) > 0 {
+		n, size := 0, 0
+		for ; n < len(batches) && size < maxGroup; n++ {
+			size += batches[n].cost()
+		}
+		groups, batches = append(groups, batches[:n]), batches[n:]
+	}
+	return groups
 }
 
 // store puts a group on disk, and says how that went.

@@ -1,0 +1,112 @@
+package history_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"parley/internal/history"
+	"parley/proto"
+)
+
+// The queue for a stuck disk is limited. When the disk works again, messages are stored
+// again.
+//
+// Rules: X-4
+func TestQueueIsBounded(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file, MemoryBytes: 160_000})
+	unlock := lockFile(t, file)
+	line := []byte("msg bob " + strings.Repeat("x", 10_000) + "\n")
+	queued := 0
+	for ; queued < 100; queued++ {
+		if _, _, waits := m.h.Append(line, 1); !waits {
+			break
+		}
+	}
+	if d := m.h.Disk(); queued != 15 || d.Refused != 1 || d.Err == nil {
+		t.Errorf("%d messages of 10 kB are queued: %+v", queued, d)
+	}
+	unlock()
+	for m.h.Disk().Waiting > 0 {
+		_, saved := m.h.Store([]byte("msg bob next\n"), 1)
+		saved.Stored()
+	}
+	if _, saved := m.h.Store(line, 1); !saved.Stored() || m.h.Disk().Err != nil {
+		t.Errorf("%+v", m.h.Disk())
+	}
+}
+
+// Short messages fill the queue too: a sender with stamps waits for all before its own. While a
+// flood lasts, the log does not tell of each group that is stored.
+//
+// Rules: X-4
+func TestQueueOfShortMessagesIsBounded(t *testing.T) {
+	const most, block = 20_000, 100
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	unlock := lockFile(t, file)
+	wire := bytes.Repeat([]byte("msg bob x\n"), block)
+	for range most/block + 1 {
+		m.h.Append(wire, block)
+	}
+	if d := m.h.Disk(); d.Waiting != most || d.Refused != block || d.Err == nil {
+		t.Errorf("%+v", d)
+	}
+	unlock()
+	for {
+		d := m.h.Disk()
+		if failing := d.Err != nil; failing != (d.Waiting > 0) {
+			t.Fatalf("%+v", d)
+		}
+		if d.Waiting == 0 {
+			break
+		}
+		_, saved := m.h.Store([]byte("msg bob next\n"), 1)
+		saved.Stored()
+	}
+}
+
+// Messages that the full queue refuses do not pile up in memory behind those that wait.
+//
+// Rules: P-74, X-7
+func TestFloodWithAStuckDisk(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file, MemoryBytes: 10_000})
+	defer lockFile(t, file)()
+	for range 100 {
+		m.say(strings.Repeat("x", 1000-len("msg alice \n")))
+	}
+	if head, _ := m.page(proto.Page{Range: proto.Since, ID: m.all[0].id - 1, N: 100}); head != "history 10 gap" {
+		t.Errorf("memory for 10 messages: %s", head)
+	}
+}
+
+// A search goes through a long queue in parts, from the newest on.
+//
+// Rules: X-10
+func TestSearchOfALongQueue(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	defer lockFile(t, file)()
+	want := ""
+	for i := range 12 {
+		m.say(fmt.Sprint("word ", i, strings.Repeat(".", 16_000)))
+		want = m.all[i].line + want
+	}
+	if got, err := m.h.Search(t.Context(), nil, []byte("word"), m.h.Newest()); string(got) != "search 12\n"+want {
+		t.Errorf("%.80q, %v", got, err)
+	}
+}
+
+// A query that got no turn arrives cancelled. Nothing else limits how many of those run at a time.
+func TestCancelledQueryDoesNotBegin(t *testing.T) {
+	m := open(t, history.Options{})
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if block, err := m.h.Page(ctx, nil, proto.Page{N: 1}, m.h.Newest()); err == nil {
+		t.Errorf("it has the answer %q", block)
+	}
+}
