@@ -60,3 +60,6 @@ func (l *Log) Hurry(on bool) { l.file.hurry.Store(on) }
 
 // AllTurns is how the log of changes gets its turn.
 func (l *Log) AllTurns() (done func()) { return l.turns.all() }
+
+// CloseReaders closes the connections for reading, as the driver does after a cancelled query.
+func (l *Log) CloseReaders() { l.file.read.SetMaxIdleConns(0) }

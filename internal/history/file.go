@@ -58,8 +58,8 @@ type file struct {
 }
 
 // openFile opens a file, and creates a missing one. It leaves files of other programs as
-// they are.
-func openFile(name string, mayCreate bool) (*file, error) {
+// they are. present reports whether the name still belongs to this file, see [guarded].
+func openFile(name string, mayCreate bool, present func() error) (*file, error) {
 	info, err := os.Stat(name)
 	switch {
 	case err != nil && !mayCreate:
@@ -73,9 +73,11 @@ func openFile(name string, mayCreate bool) (*file, error) {
 	if f.write, err = sql.Open("sqlite", dsn(name, "_txlock=immediate")); err != nil {
 		return nil, err
 	}
-	if f.read, err = sql.Open("sqlite", dsn(name, "_pragma=query_only(1)")); err != nil {
+	reader, err := sqlite.NewConnector(dsn(name, "_pragma=query_only(1)"))
+	if err != nil {
 		return nil, err
 	}
+	f.read = sql.OpenDB(guarded{reader, present})
 	f.write.SetMaxOpenConns(1)
 	f.read.SetMaxOpenConns(readers)
 	f.read.SetMaxIdleConns(readers) // opening one again costs more than a look

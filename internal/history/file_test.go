@@ -11,7 +11,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"parley/internal/history"
@@ -296,4 +298,57 @@ func TestFilesArePrivate(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode() != fs.FileMode(0o644) || !strings.Contains(log.String(), "chmod 600") {
 		t.Errorf("%v, %v, %s", info, err, &log)
 	}
+}
+
+// Somebody moves a backup over the file and restarts the server. SQLite would apply the old
+// file's log of changes to the new one.
+func TestReplacementStaysWhole(t *testing.T) {
+	file, backup := newFile(t), stored(t, "from the backup")
+	want := exported(t, backup)
+	m := open(t, history.Options{File: file})
+	m.say("one", "two").Stored()
+	must(t, os.Rename(backup, file))
+	m.h.Close(t.Context())
+	if got := readAll(t, open(t, history.Options{File: file})); !slices.Equal(got, want) {
+		t.Errorf("the file has %v, want %v", got, want)
+	}
+}
+
+// A query needs a new connection while the file is away. SQLite would create an empty file of that
+// name, and delete the log of changes with the newest messages.
+//
+// Rules: X-4
+func TestQueryWhileTheFileIsAway(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	m.say("one").Stored()
+	must(t, os.Rename(file, file+".away"))
+	m.h.CloseReaders()
+	_, _ = m.h.Search(t.Context(), nil, []byte("one"), m.h.Newest())
+	must(t, os.Rename(file+".away", file))
+	if !m.say("two").Stored() || len(readAll(t, m)) != 2 {
+		t.Errorf("the file is back: %v", m.h.Disk().Err)
+	}
+}
+
+// Several goroutines watch the file while it grows. None takes an earlier size for a truncation.
+func TestGrowthIsNotDamage(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	ctx, stop := context.WithCancel(t.Context())
+	var watchers sync.WaitGroup
+	for range 3 {
+		watchers.Go(func() {
+			for ctx.Err() == nil && m.h.Disk().Err == nil {
+				runtime.Gosched()
+			}
+		})
+	}
+	for range 20 {
+		m.say(strings.Repeat(".", 16_000)).Stored()
+		m.h.Pragma("wal_checkpoint")
+	}
+	stop()
+	watchers.Wait()
+	must(t, m.h.Disk().Err)
 }

@@ -119,7 +119,7 @@ func (l *Log) open() (err error) {
 	if l.lock, err = newLock(l.opts.File); err != nil {
 		return err
 	}
-	if l.file, err = openFile(l.lock.name, true); err != nil {
+	if l.file, err = openFile(l.lock.name, true, l.present); err != nil {
 		l.lock.release()
 		return err
 	}

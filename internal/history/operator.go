@@ -171,7 +171,7 @@ func operating(name string, work func() error) error {
 
 // readWrite opens a file that exists.
 func readWrite(name string, do func(*file) error) error {
-	f, err := openFile(name, false)
+	f, err := openFile(name, false, func() error { return nil })
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package history
 
 import (
+	"context"
+	"database/sql/driver"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -47,7 +49,7 @@ func (l *Log) present() error {
 			err = errDeleted
 		case err == nil && !os.SameFile(info, w.file):
 			err = errReplaced
-		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged(info.Size()):
+		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
 			err = errors.New("it was truncated or overwritten while the server runs: stop the server, and restore the file")
 		}
 		if err != nil {
@@ -57,17 +59,37 @@ func (l *Log) present() error {
 	return nil
 }
 
+// guarded connects to a file only while it is present. SQLite goes by names: it would use our log of
+// changes with another file, or create an empty file and delete the log.
+type guarded struct {
+	driver.Connector
+	present func() error
+}
+
+// Connect is for [driver.Connector].
+func (g guarded) Connect(ctx context.Context) (driver.Conn, error) {
+	if err := g.present(); err != nil {
+		return nil, err
+	}
+	return g.Connector.Connect(ctx)
+}
+
 // isDamaged reports whether somebody has made the history file shorter than its header says,
 // or has written an older copy over it, now or before. VACUUM makes the file shorter too, and
 // changes the header.
-func (l *Log) isDamaged(size int64) bool {
+func (l *Log) isDamaged() bool {
 	if lockByName {
 		return false // the file must not be opened for a look
 	}
 	const forGood = math.MaxInt64 // SQLite may fill the file up again, with holes
 	was, changes := l.size.Load(), l.changes.Load()
+	info, err := l.lock.file.Stat() // only now: was must not be newer than this
+	if err != nil {
+		return was == forGood
+	}
+	size := info.Size()
 	var header [32]byte
-	_, err := l.lock.file.ReadAt(header[:], 0)
+	_, err = l.lock.file.ReadAt(header[:], 0)
 	page, pages := binary.BigEndian.Uint16(header[16:]), binary.BigEndian.Uint32(header[28:])
 	changed := binary.BigEndian.Uint32(header[24:]) // SQLite counts changes here
 	isShort := size < was && (err != nil || size < int64(page)*int64(pages))

@@ -267,10 +267,10 @@ func (l *Log) Close(ctx context.Context) {
 		_ = l.storeGap()
 	}
 	if err == nil { // else the next start does what is left
-		if _, moved := os.Stat(l.lock.name); moved != nil {
+		if info, _ := os.Stat(l.lock.name); !os.SameFile(info, l.lock.held) {
 			// SQLite would leave the newest messages in its log of changes, which stays behind. The next
-			// server that creates a file of this name deletes it.
-			_, _ = l.file.write.Exec("PRAGMA wal_checkpoint(PASSIVE)")
+			// server would delete that log, or apply it to another file of this name.
+			_, _ = l.file.write.Exec("PRAGMA wal_checkpoint(TRUNCATE)")
 		}
 		err = l.file.close()
 	}
