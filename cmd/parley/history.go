@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -29,31 +30,34 @@ file contains only public messages.`,
 			Short:   "Print all messages, oldest first",
 			Example: "  parley history export chat.db --json messages.json",
 			Args:    takes(1, "FILE"),
-		}, func(args []string) messages {
-			return func(show func(history.Message) error) error { return history.Export(args[0], show) }
+		}, func(ctx context.Context, args []string) messages {
+			return func(show func(history.Message) error) error { return history.Export(ctx, args[0], show) }
 		}),
 		newHistoryQuery(w, &cobra.Command{
 			Use:     "search FILE WORD...",
 			Short:   "Print the messages that contain all words, best match first",
 			Example: "  parley history search chat.db sockets deadline",
 			Args:    takes(math.MaxInt, "FILE", "WORD"),
-		}, func(args []string) messages {
+		}, func(ctx context.Context, args []string) messages {
 			return func(show func(history.Message) error) error {
-				return history.Search(args[0], strings.Join(args[1:], " "), show)
+				return history.Search(ctx, args[0], strings.Join(args[1:], " "), show)
 			}
 		}),
 		newHistoryErase(w), newHistoryBackup(w), newHistoryRestore(w))
 }
 
 // newHistoryQuery completes a command that prints messages.
-func newHistoryQuery(w world, cmd *cobra.Command, find func(args []string) messages) *cobra.Command {
+func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context, args []string) messages) *cobra.Command {
 	form := forms[messages]{{flag: "json", usage: "write one JSON object per message instead", encode: messages.writeJSON}}
 	form.register(cmd.Flags())
-	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		if form[0].to != "" {
-			return form.write(find(args), w.out)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if history.Owns(string(form[0].to)) {
+			return usagef("--json %s would overwrite a history; name another file", form[0].to)
 		}
-		return find(args)(func(m history.Message) error {
+		if form[0].to != "" {
+			return form.write(find(cmd.Context(), args), w.out)
+		}
+		return find(cmd.Context(), args)(func(m history.Message) error {
 			_, err := w.out.Write(m.Append(nil))
 			return err
 		})
@@ -81,11 +85,11 @@ func newHistoryErase(w world) *cobra.Command {
 		Short:   "Erase all messages of a user",
 		Example: "  parley history erase chat.db --user alice",
 		Args:    takes(1, "FILE"),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if user == "" {
 				return usagef("--user is missing; name the user whose messages to erase")
 			}
-			removed, err := history.Erase(args[0], user)
+			removed, err := history.Erase(cmd.Context(), args[0], user)
 			if err != nil {
 				return err
 			}

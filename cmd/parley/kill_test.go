@@ -52,7 +52,7 @@ func TestKilledServerForgetsNothing(t *testing.T) {
 		l.round(file, round, 20+rng.IntN(200))
 	}
 	last, found := int64(0), make(map[int64]bool)
-	err := history.Export(file, func(m history.Message) error {
+	err := history.Export(t.Context(), file, func(m history.Message) error {
 		if m.Stamp.ID <= last {
 			t.Errorf("ID %d after %d", m.Stamp.ID, last)
 		}

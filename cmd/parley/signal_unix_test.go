@@ -74,7 +74,7 @@ func TestHangup(t *testing.T) {
 		t.Errorf("the server ended with %v, want exit code 0", err)
 	}
 	stored := 0
-	if err := history.Export(file, func(history.Message) error { stored++; return nil }); err != nil {
+	if err := history.Export(t.Context(), file, func(history.Message) error { stored++; return nil }); err != nil {
 		t.Fatal(err)
 	}
 	if stored != messages {

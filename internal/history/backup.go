@@ -140,6 +140,7 @@ func setAside(name string) error {
 
 // isPartOf reports whether other is one of the files of a database.
 func isPartOf(name, other string) bool {
+	name, _ = realName(name)
 	info, _ := os.Stat(other) // a missing file is the same as none
 	for _, part := range parts {
 		if ours, err := os.Stat(name + part); err == nil && os.SameFile(ours, info) {

@@ -23,7 +23,7 @@ func must(t *testing.T, err error) {
 
 func exported(t *testing.T, file string) (all []said) {
 	t.Helper()
-	must(t, history.Export(file, func(m history.Message) error {
+	must(t, history.Export(t.Context(), file, func(m history.Message) error {
 		all = append(all, said{m.Stamp.ID, string(m.Append(nil))})
 		return nil
 	}))

@@ -87,7 +87,7 @@ func TestEditedByHand(t *testing.T) {
 		}
 		h.Close(context.Background())
 	}
-	_ = history.Export(file, func(m history.Message) error {
+	_ = history.Export(t.Context(), file, func(m history.Message) error {
 		if sender, text := m.Parts(); !proto.ValidName(sender) || !proto.IsText([]byte(text)) {
 			t.Errorf("export: %+v", m)
 		}

@@ -114,7 +114,7 @@ func TestTruncatedWhileRunning(t *testing.T) {
 	fill(t, m.h, 1<<20)
 	m.h.Close(t.Context()) // all is in the file, and not in SQLite's log
 	m = open(t, history.Options{File: file})
-	if removed, err := history.Erase(file, "bob"); removed == 0 || err != nil {
+	if removed, err := history.Erase(t.Context(), file, "bob"); removed == 0 || err != nil {
 		t.Fatal(removed, err)
 	}
 	edit(t, file, "VACUUM")
@@ -242,10 +242,10 @@ func TestOneServerForAllNames(t *testing.T) {
 			t.Errorf("in another process, as %s: %s", name, got)
 		}
 	}
-	if _, err := history.Erase(hard, "alice"); err == nil || !strings.Contains(err.Error(), "by another name") {
+	if _, err := history.Erase(t.Context(), hard, "alice"); err == nil || !strings.Contains(err.Error(), "by another name") {
 		t.Errorf("erase, as %s: %v", hard, err)
 	}
-	if n, err := history.Erase(file, "alice"); n != 1 || err != nil {
+	if n, err := history.Erase(t.Context(), file, "alice"); n != 1 || err != nil {
 		t.Errorf("erase: %d, %v", n, err)
 	}
 	if !m.say("after").Stored() { // SQLite's own locks are as they were

@@ -309,7 +309,7 @@ func TestEraseLeavesNothing(t *testing.T) {
 	m.h.Close(t.Context())
 	for i := range people {
 		name := fmt.Sprintf("person%d", i)
-		if _, err := history.Erase(file, name); err != nil {
+		if _, err := history.Erase(t.Context(), file, name); err != nil {
 			t.Fatal(err)
 		}
 		if b, err := os.ReadFile(file); err != nil || bytes.Contains(b, []byte(name)) {
@@ -326,7 +326,7 @@ func TestErase(t *testing.T) {
 	m.say("verysecretword").Stored()
 	first, saved := m.h.Store([]byte("msg bob stays\n"), 1)
 	saved.Stored()
-	removed, err := history.Erase(file, "alice")
+	removed, err := history.Erase(t.Context(), file, "alice")
 	if err != nil || removed != 1 {
 		t.Fatalf("%d removed, %v", removed, err)
 	}

@@ -12,10 +12,10 @@ import (
 
 // Export calls each for every message of a file, oldest first, until that fails. A server
 // may use the file meanwhile. The permission to read is enough, also for [Search] and [Backup].
-func Export(name string, each func(Message) error) error {
+func Export(ctx context.Context, name string, each func(Message) error) error {
 	return reading(name, func(f *file) error {
 		for last := int64(0); ; {
-			page, err := f.After(context.Background(), last, proto.MaxPage)
+			page, err := f.After(ctx, last, proto.MaxPage)
 			if err != nil || len(page) == 0 {
 				return err
 			}
@@ -31,9 +31,9 @@ func Export(name string, each func(Message) error) error {
 
 // Search calls each for the messages of a file that have all words, best first, as search
 // does.
-func Search(name, words string, each func(Message) error) error {
+func Search(ctx context.Context, name, words string, each func(Message) error) error {
 	return reading(name, func(f *file) error {
-		found, err := f.search(context.Background(), words, proto.MaxID, maxRanked)
+		found, err := f.search(ctx, words, proto.MaxID, maxRanked)
 		for i := 0; i < len(found) && err == nil; i++ {
 			err = each(found[i])
 		}
@@ -44,11 +44,11 @@ func Search(name, words string, each func(Message) error) error {
 // Erase removes all messages of a sender from a file and returns their number. A server may
 // use the file meanwhile: it forgets them before it answers the next history, and its senders
 // hardly wait.
-func Erase(name, sender string) (removed int64, err error) {
+func Erase(ctx context.Context, name, sender string) (removed int64, err error) {
 	base, _ := realName(name)
 	alone := !hasLog(base)
 	err = changing(name, func(f *file) error {
-		err := f.gently(func(tx *sql.Tx) (more bool, err error) {
+		err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
 			erased, err := eraseSome(tx, sender)
 			removed += erased
 			return erased > 0, err
@@ -56,12 +56,12 @@ func Erase(name, sender string) (removed int64, err error) {
 		if err != nil {
 			return err
 		}
-		if err := f.scrub(); err != nil || !alone {
+		if err := f.scrub(ctx); err != nil || !alone {
 			return err
 		}
 		// This rewrites all pages: gaps in them can still have what once was there. The file is
 		// locked for as long as that takes.
-		if _, err := f.write.Exec("VACUUM"); err != nil {
+		if _, err := f.write.ExecContext(ctx, "VACUUM"); err != nil {
 			return fmt.Errorf("the messages are erased, but gaps in the file may still have pieces of them: %w", err)
 		}
 		_, err = f.emptyLog()
@@ -78,9 +78,9 @@ const (
 	mergePages = 32
 )
 
-// gently makes changes until there are no more to make. A server writes in between.
-func (f *file) gently(change func(*sql.Tx) (more bool, err error)) error {
-	for more := true; more; {
+// gently makes changes until there are no more to make, or ctx ends. A server writes in between.
+func (f *file) gently(ctx context.Context, change func(*sql.Tx) (more bool, err error)) error {
+	for more := true; more && ctx.Err() == nil; {
 		var began time.Time // when the file was locked
 		err := f.transact(func(tx *sql.Tx) (err error) {
 			began = time.Now()
@@ -92,7 +92,7 @@ func (f *file) gently(change func(*sql.Tx) (more bool, err error)) error {
 		}
 		time.Sleep(3 * max(time.Since(began), 5*time.Millisecond))
 	}
-	return nil
+	return ctx.Err()
 }
 
 // eraseSome erases some messages of a sender.
@@ -127,19 +127,19 @@ func merge(tx *sql.Tx) (more bool, err error) {
 
 // scrub overwrites the rest of erased messages. Their words stay in the index until all
 // of it has been merged, and their texts in SQLite's log until that is empty.
-func (f *file) scrub() error {
+func (f *file) scrub(ctx context.Context) error {
 	// Without it, FTS5 leaves an index in three parts as it is, with the work half done.
 	if err := f.setIndex("usermerge", 2); err != nil {
 		return err
 	}
 	err := f.setIndex("merge", -mergePages) // negative: FTS5 begins to merge all of the index
 	if err == nil {
-		err = f.gently(merge)
+		err = f.gently(ctx, merge)
 	}
 	if err = errors.Join(err, f.setIndex("usermerge", 4)); err != nil {
 		return err
 	}
-	for until := time.Now().Add(lockTime); ; time.Sleep(100 * time.Millisecond) {
+	for until := time.Now().Add(lockTime); ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		if empty, err := f.emptyLog(); empty || err != nil && !isLocked(err) {
 			return err
 		}
@@ -148,6 +148,7 @@ func (f *file) scrub() error {
 				"somebody reads all the time; try again later")
 		}
 	}
+	return ctx.Err()
 }
 
 func reading(name string, do func(*file) error) error {
@@ -171,6 +172,10 @@ func operating(name string, work func() error) error {
 
 // readWrite opens a file that exists.
 func readWrite(name string, do func(*file) error) error {
+	name, err := realName(name)
+	if err != nil {
+		return err
+	}
 	f, err := openFile(name, false, func() error { return nil })
 	if err != nil {
 		return err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
+	"strings"
 )
 
 // readOnly opens a file without changing it or its folder, so the permission to read is
@@ -49,6 +51,15 @@ func readWith(name, options string, do func(*file) error) error {
 		return errForeign
 	}
 	return do(&file{name: name, read: db})
+}
+
+// Owns reports whether a file is a history file, or one of SQLite's files next to it.
+func Owns(name string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool {
+		base, ok := strings.CutSuffix(name, part)
+		info, err := os.Stat(base)
+		return ok && err == nil && info.Mode().IsRegular() && readOnly(base, func(*file) error { return nil }) == nil
+	})
 }
 
 // hasLog reports whether SQLite's log of changes is next to a file. Then a program uses the

@@ -22,7 +22,7 @@ func TestPermissionToReadIsEnough(t *testing.T) {
 			must(t, syscall.Setuid(nobody))
 		}
 		found := 0
-		must(t, history.Search(file, "two", func(history.Message) error { found++; return nil }))
+		must(t, history.Search(t.Context(), file, "two", func(history.Message) error { found++; return nil }))
 		if all := exported(t, file); len(all) != 2 || found != 1 {
 			t.Errorf("found %d in %v", found, all)
 		}
@@ -50,7 +50,7 @@ func TestPermissionToReadIsEnough(t *testing.T) {
 func TestChangedWhileReading(t *testing.T) {
 	file := stored(t, "one")
 	must(t, os.Chtimes(file, noon, noon))
-	err := history.Export(file, func(history.Message) error {
+	err := history.Export(t.Context(), file, func(history.Message) error {
 		edit(t, file, "DELETE FROM message")
 		return nil
 	})

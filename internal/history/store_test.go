@@ -63,7 +63,7 @@ func TestEraseUnderLoad(t *testing.T) {
 			n++
 		}
 	}()
-	if removed, err := history.Erase(file, "mallory"); err != nil || removed != secrets {
+	if removed, err := history.Erase(t.Context(), file, "mallory"); err != nil || removed != secrets {
 		t.Errorf("%d removed, %v", removed, err)
 	}
 	for _, name := range []string{file, file + "-wal", file + "-shm"} {
@@ -83,7 +83,7 @@ func TestEraseUnderLoad(t *testing.T) {
 	lookers.Wait()
 	close(stop)
 	n, all := <-said, 0
-	_ = history.Export(file, func(history.Message) error { all++; return nil })
+	_ = history.Export(t.Context(), file, func(history.Message) error { all++; return nil })
 	if all != n {
 		t.Errorf("of %d messages %d are left", n, all)
 	}
@@ -104,7 +104,7 @@ func TestEraseAmongOthers(t *testing.T) {
 		saved.Stored()
 	}
 	before := m.h.Newest() - 6
-	if n, err := history.Erase(file, "eve"); n != 3 || err != nil {
+	if n, err := history.Erase(t.Context(), file, "eve"); n != 3 || err != nil {
 		t.Fatal(n, err)
 	}
 	for _, p := range []proto.Page{{N: 10}, {Range: proto.Since, ID: before, N: 10}} {
@@ -442,7 +442,7 @@ func TestUnusableFiles(t *testing.T) {
 	if err := os.WriteFile(empty, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := history.Export(empty, nil); err == nil || !strings.Contains(err.Error(), "not one of parley's") {
+	if err := history.Export(t.Context(), empty, nil); err == nil || !strings.Contains(err.Error(), "not one of parley's") {
 		t.Errorf("an empty file: %v", err)
 	}
 	if now, _ := os.ReadFile(empty); len(now) > 0 {

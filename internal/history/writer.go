@@ -232,10 +232,7 @@ func (l *Log) tend() {
 		}
 		done = kept
 		// Where something fails, the next attempt does it.
-		_ = l.file.gently(func(tx *sql.Tx) (more bool, err error) {
-			more, err = merge(tx)
-			return more && l.life.Err() == nil, err
-		})
+		_ = l.file.gently(l.life, merge)
 		_, _ = l.file.copyLog()
 		if isLarge {
 			done := l.turns.all()
