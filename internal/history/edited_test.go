@@ -219,7 +219,7 @@ func TestPastIsNotPruned(t *testing.T) {
 			}
 			_, saved := h.Store(fmt.Appendf(nil, "msg bob %s\n", start.text), 1)
 			saved.Stored()
-			time.Sleep(24 * time.Hour) //nolint:forbidigo // in a bubble
+			time.Sleep(2 * history.PruneEvery) //nolint:forbidigo // in a bubble
 			synctest.Wait()
 			block, err := h.Page(t.Context(), nil, proto.Page{N: 10}, h.Newest())
 			if _, lines, _ := strings.Cut(string(block), "\n"); err != nil || !strings.HasPrefix(texts(lines), "yesterday") {

@@ -244,7 +244,7 @@ func (f *file) copyLog() (all bool, err error) {
 	}
 	var busy, pages, copied int
 	err = f.read.QueryRow("PRAGMA wal_checkpoint(PASSIVE)").Scan(&busy, &pages, &copied)
-	return copied == pages, err
+	return busy == 0 && copied == pages, err
 }
 
 // emptyLog empties SQLite's log of changes, and reports whether it could: nobody may read

@@ -69,7 +69,7 @@ type Log struct {
 	wake    chan struct{}   // something is queued; one is enough
 	life    context.Context //nolint:containedctx // it is the life of the goroutines below
 	stop    context.CancelFunc
-	running sync.WaitGroup // the writer, backups, and the one that tends SQLite's log
+	running sync.WaitGroup // the writer, maintenance and backups
 
 	// The lock of History guards what follows.
 	queue    []*batch      // batches that wait for the disk
@@ -108,7 +108,9 @@ func Open(opts Options) (*Log, error) {
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)
 	}
 	l.running.Go(l.run)
-	l.running.Go(l.tend)
+	l.running.Go(l.tendIndex)
+	l.running.Go(l.tendLog)
+	l.running.Go(l.tendMessages)
 	if opts.Backup != "" {
 		l.running.Go(l.backUp)
 	}

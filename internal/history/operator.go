@@ -49,7 +49,7 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 	alone := !hasLog(base)
 	err = changing(name, func(f *file) error {
 		err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
-			erased, err := eraseSome(tx, sender)
+			erased, err := removeSome(tx, "sender = ?1", "erasures = erasures + 1", sender)
 			removed += erased
 			return erased > 0, err
 		})
@@ -70,11 +70,11 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 	return removed, err
 }
 
-// eraseLines and mergePages are how much one change does: usually it takes less than 5 ms.
+// stepLines and mergePages are how much one change does: usually it takes less than 5 ms.
 // Senders on a server wait meanwhile. Smaller changes leave more pieces of pages behind that
 // SQLite does not overwrite.
 const (
-	eraseLines = 200
+	stepLines  = 200
 	mergePages = 32
 )
 
@@ -95,10 +95,15 @@ func (f *file) gently(ctx context.Context, change func(*sql.Tx) (more bool, err 
 	return ctx.Err()
 }
 
-// eraseSome erases some messages of a sender.
-func eraseSome(tx *sql.Tx, sender string) (removed int64, err error) {
-	result, err := tx.Exec("UPDATE state SET erasures = erasures + 1; "+
-		"DELETE FROM message WHERE id IN (SELECT id FROM message WHERE sender = ? LIMIT ?)", sender, eraseLines)
+// removeSome removes the oldest messages that meet a condition, and notes that in the file's
+// state. Both may use arg as ?1. Each word costs as much as it did when it was stored, so one
+// change removes no more bytes than a group has.
+func removeSome(tx *sql.Tx, condition, note string, arg any) (removed int64, err error) {
+	const remove = `UPDATE state SET %s;
+		WITH oldest AS (SELECT id, octet_length(text) AS size FROM message WHERE %s ORDER BY id LIMIT %d),
+			summed AS (SELECT id, sum(size) OVER (ORDER BY id) - size AS earlier FROM oldest)
+		DELETE FROM message WHERE id IN (SELECT id FROM summed WHERE earlier < %d)`
+	result, err := tx.Exec(fmt.Sprintf(remove, note, condition, stepLines, maxGroup), arg)
 	if err != nil {
 		return 0, err
 	}
@@ -128,6 +133,10 @@ func merge(tx *sql.Tx) (more bool, err error) {
 // scrub overwrites the rest of erased messages. Their words stay in the index until all
 // of it has been merged, and their texts in SQLite's log until that is empty.
 func (f *file) scrub(ctx context.Context) error {
+	// While another program reads, the whole new index would pile up in the log.
+	if err := f.awaitEmptyLog(ctx); err != nil {
+		return err
+	}
 	// Without it, FTS5 leaves an index in three parts as it is, with the work half done.
 	if err := f.setIndex("usermerge", 2); err != nil {
 		return err
@@ -139,12 +148,17 @@ func (f *file) scrub(ctx context.Context) error {
 	if err = errors.Join(err, f.setIndex("usermerge", 4)); err != nil {
 		return err
 	}
+	return f.awaitEmptyLog(ctx)
+}
+
+// awaitEmptyLog empties SQLite's log of changes as soon as nobody reads from it.
+func (f *file) awaitEmptyLog(ctx context.Context) error {
 	for until := time.Now().Add(lockTime); ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		if empty, err := f.emptyLog(); empty || err != nil && !isLocked(err) {
 			return err
 		}
 		if time.Now().After(until) {
-			return errors.New("the messages are erased, but their bytes are still in the -wal file: " +
+			return errors.New("the messages are erased, but their bytes are still on the disk: " +
 				"somebody reads all the time; try again later")
 		}
 	}

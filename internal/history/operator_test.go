@@ -2,9 +2,14 @@ package history_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"os"
+	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/history"
 )
@@ -33,4 +38,56 @@ func TestCommandsThroughALink(t *testing.T) {
 	if _, err := history.Backup(t.Context(), link, file+"-wal"); err == nil {
 		t.Error("a backup has replaced the log of changes")
 	}
+}
+
+// countSteps makes a file count the changes that remove messages: each also updates its state.
+func countSteps(t *testing.T, file string) (steps func() int) {
+	edit(t, file, `CREATE TABLE step (remaining UNIQUE);
+		CREATE TRIGGER step AFTER UPDATE ON state BEGIN INSERT OR IGNORE INTO step SELECT count(*) FROM message; END`)
+	return func() (n int) {
+		db, err := sql.Open("sqlite", file)
+		must(t, err)
+		defer db.Close()
+		must(t, db.QueryRow("SELECT count(*) FROM step").Scan(&n))
+		return n
+	}
+}
+
+// Senders wait while a change removes messages, and each word of those costs time.
+func TestLongMessagesGoInSmallSteps(t *testing.T) {
+	for name, remove := range map[string]func(t *testing.T, file string){
+		"erase": func(t *testing.T, file string) {
+			_, err := history.Erase(t.Context(), file, "alice")
+			must(t, err)
+		},
+		"retention": func(t *testing.T, file string) {
+			open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
+			time.Sleep(time.Second) //nolint:forbidigo // in a bubble
+		},
+	} {
+		file := stored(t, slices.Repeat([]string{strings.Repeat(".", 16_000)}, 20)...)
+		steps := countSteps(t, file)
+		synctest.Test(t, func(t *testing.T) { remove(t, file) })
+		if n, left := steps(), len(exported(t, file)); n < 4 || left > 1 {
+			t.Errorf("%s: %d steps have left %d messages", name, n, left)
+		}
+	}
+}
+
+// holdSnapshot reads a file as another program would, until end.
+func holdSnapshot(t *testing.T, file string) (end func()) {
+	return begin(t, file, "BEGIN; SELECT count(*) FROM message")
+}
+
+// While another program reads, a rewritten index would stay in the log of changes. Senders would
+// wait for the disk when all of that is copied at once.
+func TestEraseWaitsForAReader(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, "CREATE TRIGGER early BEFORE INSERT ON word_config BEGIN SELECT raise(FAIL, 'the index is rewritten'); END")
+	defer holdSnapshot(t, file)()
+	synctest.Test(t, func(t *testing.T) {
+		if n, err := history.Erase(t.Context(), file, "alice"); n != 1 || err == nil || !strings.Contains(err.Error(), "try again later") {
+			t.Errorf("erased %d: %v", n, err)
+		}
+	})
 }

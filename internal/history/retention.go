@@ -1,6 +1,7 @@
 package history
 
 import (
+	"database/sql"
 	"fmt"
 	"strconv"
 	"strings"
@@ -31,12 +32,8 @@ func ParseRetention(text string) (Retention, error) {
 	return Retention{}, fmt.Errorf("%q is neither a time such as 30d or 12h nor a number of messages such as 1000000", text)
 }
 
-// pruneEvery is how often a server removes old messages, pruneLines how many it removes in
-// one change.
-const (
-	pruneEvery = time.Minute
-	pruneLines = 1000
-)
+// pruneEvery is how often a server removes old messages.
+const pruneEvery = time.Minute
 
 // tooMany and tooOld find the newest ID that is not to be kept. ?1 is how many are kept; or
 // what is old, and ?2 now.
@@ -50,33 +47,52 @@ const (
 		SELECT max(id) FROM oldest WHERE id < coalesce((SELECT min(id) FROM oldest WHERE at >= ?1), 1 << 62)`
 )
 
-// prune removes some of the messages that are not to be kept, the oldest first. It returns
-// when to go on, so that commits have their turn.
-func (l *Log) prune() (next time.Duration) {
+// prune removes the messages that are not to be kept. The writer must not do that: to find them,
+// SQLite may have to count all others.
+func (l *Log) prune() {
+	for l.opts.Retention != (Retention{}) && l.present() == nil {
+		upTo, err := l.expired()
+		if err == nil && upTo.Valid {
+			err = l.removeUpTo(upTo.V)
+		}
+		if err != nil && l.life.Err() == nil {
+			l.log.Error("could not remove old messages", "file", l.opts.File, "error", err)
+		}
+		// Only tooOld stops before it has found all.
+		if err != nil || !upTo.Valid || l.opts.Retention.For == 0 {
+			return
+		}
+	}
+}
+
+// expired returns an ID up to which messages are not to be kept, if there is one.
+func (l *Log) expired() (upTo sql.Null[int64], err error) {
 	which, args := tooMany, []any{l.opts.Retention.Lines}
 	if l.opts.Retention.For > 0 {
 		now := l.now()
 		which, args = tooOld, []any{now.Add(-l.opts.Retention.For).UnixMilli(), now.UnixMilli()}
-	} else if l.opts.Retention.Lines == 0 {
-		return pruneEvery
 	}
-	var upTo int64
-	var n int
-	const oldest = "SELECT coalesce(max(id), 0), count(*) FROM (SELECT id FROM message WHERE id <= (%s) ORDER BY id LIMIT %d)"
-	err := l.file.awaitDisk(lookTime)
-	if err == nil {
-		err = l.file.read.QueryRow(fmt.Sprintf(oldest, which, pruneLines), args...).Scan(&upTo, &n)
+	if err = l.file.askDisk(l.life); err == nil {
+		err = l.file.read.QueryRowContext(l.life, "SELECT ("+which+")", args...).Scan(&upTo)
 	}
-	if err == nil && n > 0 {
-		l.lose(upTo) // first, so that a client that finds them nowhere learns of the gap
-		err = l.file.change("DELETE FROM message WHERE id <= ?1; UPDATE state SET lost = max(lost, ?1)", upTo)
+	return upTo, err
+}
+
+// removeUpTo removes the messages up to an ID. It alternates with the writer: with the pauses of
+// [file.gently], a flood would fill the disk.
+func (l *Log) removeUpTo(id int64) error {
+	l.lose(id) // first, so that a client that finds them nowhere learns of the gap
+	for ; l.life.Err() == nil; time.Sleep(groupTime) {
+		var removed int64
+		err := l.file.transact(func(tx *sql.Tx) (err error) {
+			removed, err = removeSome(tx, "id <= ?1", "lost = max(lost, ?1)", id)
+			return err
+		})
+		if err != nil || removed == 0 {
+			return err
+		}
 	}
-	if err != nil {
-		l.log.Error("could not remove old messages", "file", l.opts.File, "error", err)
-	} else if n == pruneLines {
-		return 0
-	}
-	return pruneEvery
+	return l.life.Err()
 }
 
 // lose makes messages up to an ID a gap (X-7).

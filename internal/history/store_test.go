@@ -257,14 +257,17 @@ func TestRefusedByTheDisk(t *testing.T) {
 }
 
 // lockFile keeps others from writing to a file.
-func lockFile(t *testing.T, file string) (unlock func()) {
+func lockFile(t *testing.T, file string) (unlock func()) { return begin(t, file, "BEGIN IMMEDIATE") }
+
+// begin begins a transaction as another program would.
+func begin(t *testing.T, file, statements string) (end func()) {
 	db, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(20000)")
 	if err != nil {
 		t.Fatal(err)
 	}
 	conn, err := db.Conn(context.Background())
 	if err == nil {
-		_, err = conn.ExecContext(t.Context(), "BEGIN IMMEDIATE")
+		_, err = conn.ExecContext(t.Context(), statements)
 	}
 	if err != nil {
 		t.Fatal(err)

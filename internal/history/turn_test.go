@@ -3,7 +3,6 @@ package history_test
 import (
 	"bytes"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -33,12 +32,17 @@ func logSize(t *testing.T, file string) int64 {
 // second.
 func awaitSmallLog(t *testing.T, file string, limit int64) {
 	t.Helper()
+	await(t, "the log is small", func() bool { return logSize(t, file) <= limit })
+}
+
+func await(t *testing.T, what string, isTrue func() bool) {
+	t.Helper()
 	within := time.After(30 * time.Second)
-	for look := time.Tick(10 * time.Millisecond); logSize(t, file) > limit; {
+	for look := time.Tick(10 * time.Millisecond); !isTrue(); {
 		select {
 		case <-look:
 		case <-within:
-			t.Fatalf("%d bytes are left", logSize(t, file))
+			t.Fatalf("waited in vain until %s", what)
 		}
 	}
 }
@@ -54,33 +58,21 @@ func fill(t *testing.T, h *history.Log, bytes int) {
 }
 
 // While another program reads, the log of changes grows. It shrinks once that program
-// has gone, although nobody says anything.
+// has gone, although nobody says anything. No sender waits until all of it is copied.
 func TestLogShrinks(t *testing.T) {
 	const limit = 512 << 10
 	file := newFile(t)
 	m := open(t, history.Options{File: file}.WithLimits(limit, 0))
 	m.say("hi").Stored()
-	db, err := sql.Open("sqlite", file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tx, err := db.BeginTx(context.Background(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var n int
-	if err := tx.QueryRowContext(context.Background(), "SELECT count(*) FROM message").Scan(&n); err != nil {
-		t.Fatal(err)
-	}
+	end := holdSnapshot(t, file)
 	fill(t, m.h, 3*limit/2)
 	if size := logSize(t, file); size <= limit {
 		t.Fatalf("%d bytes: the reader does not hold it", size)
 	}
-	if err := tx.Rollback(); err != nil {
-		t.Fatal(err)
-	}
-	db.Close()
+	await(t, "commits stop copying the log", func() bool { return m.h.Pragma("wal_autocheckpoint") == "0" })
+	end()
 	awaitSmallLog(t, file, limit)
+	await(t, "commits copy the log again", func() bool { return m.h.Pragma("wal_autocheckpoint") != "0" })
 	_, saved := m.h.Store([]byte("msg bob the last\n"), 1)
 	if !saved.Stored() {
 		t.Error("not kept")

@@ -20,8 +20,6 @@ const (
 	maxWaiting = 20_000
 	// closeTime is how long a stop goes on writing at least.
 	closeTime = time.Second
-	// tendEvery is how often a server copies SQLite's log of changes into the file.
-	tendEvery = time.Second
 	// retryEvery is how often a server tries to write again after a failure.
 	retryEvery = time.Second
 )
@@ -49,16 +47,12 @@ func (l *Log) enqueue(b *batch) {
 
 func (b *batch) cost() int { return len(b.wire) + batchCost }
 
-// run is the writer. It commits what is queued, in groups, and removes old messages.
+// run is the writer. It commits what is queued, in groups.
 func (l *Log) run() {
-	prune, retry := time.NewTimer(0), time.NewTicker(retryEvery)
-	defer prune.Stop()
+	retry := time.NewTicker(retryEvery)
 	defer retry.Stop()
 	for {
 		select {
-		case <-prune.C:
-			l.checkFiles()
-			prune.Reset(l.prune())
 		case <-retry.C:
 			l.retry()
 		case <-l.wake:
@@ -205,41 +199,6 @@ func (l *Log) note(err error) {
 		l.log.Info("messages are stored again", "file", l.opts.File)
 	}
 	l.disk.Err = err
-}
-
-// tend maintains SQLite's files in the background. It merges new parts of the index
-// into older ones, and copies the log of changes into the file. SQLite would do so
-// within a commit, whose senders would wait for up to a second. It would never empty
-// the log while somebody reads all the time.
-func (l *Log) tend() {
-	_ = l.file.setIndex("automerge", 0)
-	_ = l.file.setIndex("crisismerge", 256)
-	tick := time.NewTicker(tendEvery)
-	defer tick.Stop()
-	for done := -1; ; {
-		select {
-		case <-tick.C:
-		case <-l.life.Done():
-			return
-		}
-		l.mu.Lock()
-		kept := int(l.disk.Stored)
-		l.mu.Unlock()
-		info, err := os.Stat(l.lock.name + "-wal")
-		isLarge := err == nil && info.Size() > l.opts.logLimit
-		if kept == done && !isLarge || l.present() != nil { // the file may be another by now
-			continue
-		}
-		done = kept
-		// Where something fails, the next attempt does it.
-		_ = l.file.gently(l.life, merge)
-		_, _ = l.file.copyLog()
-		if isLarge {
-			done := l.turns.all()
-			_, _ = l.file.emptyLog()
-			done()
-		}
-	}
 }
 
 // Close stores what is queued, and closes the file. It goes on until ctx ends, and for a

@@ -1,0 +1,79 @@
+package history
+
+import (
+	"fmt"
+	"os"
+	"time"
+)
+
+const (
+	// tendEvery is how often a server looks after SQLite's index and its log of changes.
+	tendEvery = time.Second
+	// commitPages is how many pages of the log make a commit copy it into the file: SQLite's default.
+	commitPages = 1000
+)
+
+// repeat calls do after each pause, until the Log closes.
+func (l *Log) repeat(pause time.Duration, do func()) {
+	for {
+		select {
+		case <-time.After(pause):
+			do()
+		case <-l.life.Done():
+			return
+		}
+	}
+}
+
+// tend calls do regularly, if the file has changed or its log of changes is too large. If
+// something fails, the next call does it.
+func (l *Log) tend(do func(isLarge bool)) {
+	var seen time.Time
+	l.repeat(tendEvery, func() {
+		log, err := os.Stat(l.lock.name + "-wal")
+		if err != nil {
+			return
+		}
+		isLarge := log.Size() > l.opts.logLimit
+		if (isLarge || !log.ModTime().Equal(seen)) && l.present() == nil { // the file may be another by now
+			seen = log.ModTime()
+			do(isLarge)
+		}
+	})
+}
+
+// tendMessages removes old messages, and notices a missing file although nobody speaks.
+func (l *Log) tendMessages() {
+	l.prune()
+	l.repeat(pruneEvery, func() {
+		l.checkFiles()
+		l.prune()
+	})
+}
+
+// tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
+// whose senders would wait for up to a second.
+func (l *Log) tendIndex() {
+	_ = l.file.setIndex("automerge", 0)
+	_ = l.file.setIndex("crisismerge", 256)
+	l.tend(func(bool) { _ = l.file.gently(l.life, merge) })
+}
+
+// tendLog copies the log of changes into the file. SQLite would never empty it while somebody
+// reads all the time. When a reader goes, the next commit would copy all that has piled up.
+func (l *Log) tendLog() {
+	copyInCommits := func(pages int) { _, _ = l.file.write.Exec(fmt.Sprint("PRAGMA wal_autocheckpoint = ", pages)) }
+	l.tend(func(isLarge bool) {
+		if isLarge {
+			copyInCommits(0)
+		}
+		_, _ = l.file.copyLog()
+		if isLarge {
+			defer l.turns.all()()
+			if empty, _ := l.file.emptyLog(); !empty {
+				return
+			}
+		}
+		copyInCommits(commitPages)
+	})
+}
