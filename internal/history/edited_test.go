@@ -57,7 +57,7 @@ func TestEditedByHand(t *testing.T) {
 	edit(t, file, "DELETE FROM message WHERE id > ?", int64(proto.MaxID)) // below, that is an error
 	for _, lines := range []int{1, 1000} {
 		h := open(t, history.Options{File: file, MemoryLines: lines}).h
-		search, err := h.Search(t.Context(), nil, []byte("word"), h.Newest())
+		search, err := h.Search(t.Context(), nil, []byte("word"), h.Newest(), func() {})
 		if err != nil {
 			t.Fatal(err)
 		}

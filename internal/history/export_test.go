@@ -1,6 +1,10 @@
 package history
 
-import "parley/proto"
+import (
+	"context"
+
+	"parley/proto"
+)
 
 // Pragma is what a setting of the connection that writes is now.
 func (l *Log) Pragma(name string) (value string) {
@@ -63,3 +67,8 @@ func (l *Log) AllTurns() (done func()) { return l.turns.all() }
 
 // CloseReaders closes the connections for reading, as the driver does after a cancelled query.
 func (l *Log) CloseReaders() { l.file.read.SetMaxIdleConns(0) }
+
+// QuickOrSlow is how a search runs.
+func (l *Log) QuickOrSlow(ctx context.Context, done func(), search func(context.Context) error) error {
+	return l.turns.quickOrSlow(ctx, done, search)
+}

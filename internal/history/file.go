@@ -39,8 +39,8 @@ const (
 	retryTime = 2 * time.Millisecond
 	// answerTime is how long one attempt waits for a disk that hangs.
 	answerTime = 100 * time.Millisecond
-	// readers is how many read the file at a time.
-	readers = 4
+	// readers is how many read the file at a time: all who have a turn, and maintenance.
+	readers = maxPages + maxSearches + maxSlow + 1
 	// logLimit is how large SQLite's log of changes, the -wal file, may become before a
 	// server empties it.
 	logLimit = 8 << 20

@@ -173,7 +173,7 @@ func TestGap(t *testing.T) {
 			t.Errorf("since %d: %q, want %q", test.since-first, head, test.want)
 		}
 	}
-	if _, err := m.h.Search(t.Context(), nil, []byte("one"), first); err == nil {
+	if _, err := m.h.Search(t.Context(), nil, []byte("one"), first, func() {}); err == nil {
 		t.Error("a search without a file has an answer")
 	}
 	m.say("three", "four")
@@ -261,7 +261,7 @@ func TestSearch(t *testing.T) {
 		"!?":              "",
 		"fox* NEAR quick": "",
 	} {
-		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest())
+		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest(), func() {})
 		if err != nil {
 			t.Errorf("%q: %v", words, err)
 			continue

@@ -238,25 +238,31 @@ func (l *Log) forgetErased(ctx context.Context) error {
 const settleTime = 250 * time.Millisecond
 
 // Search answers search from the messages up to newest (P-84). It appends the whole
-// block to dst. The caller has a [History.Turn]. The error is that of the file, or of ctx.
-func (l *Log) Search(ctx context.Context, dst, words []byte, newest int64) ([]byte, error) {
+// block to dst. The caller has a [History.Turn], which a slow search ends early with done. The
+// error is that of the file, or of ctx.
+func (l *Log) Search(ctx context.Context, dst, words []byte, newest int64, done func()) ([]byte, error) {
 	if l.file == nil {
-		return l.History.Search(ctx, dst, words, newest)
+		return l.History.Search(ctx, dst, words, newest, done)
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
 		queue, stored := l.await(ctx, newest)
-		found, err := searchQueue(ctx, queue, string(words), newest, l.opts.ranked)
-		if err == nil {
-			err = l.file.askDisk(ctx)
+		if err := l.file.askDisk(ctx); err != nil {
+			return dst, err
 		}
+		var waiting, older []Message
+		err := l.turns.quickOrSlow(ctx, done, func(ctx context.Context) (err error) {
+			if waiting, err = searchQueue(ctx, queue, string(words), newest, l.opts.ranked); err == nil {
+				err = l.file.askDisk(ctx) // again: seconds may have passed
+			}
+			if err == nil {
+				older, err = l.file.search(ctx, string(words), stored, l.opts.ranked)
+			}
+			return err
+		})
 		if err != nil {
 			return dst, err
 		}
-		older, err := l.file.search(ctx, string(words), stored, l.opts.ranked)
-		if err != nil {
-			return dst, err
-		}
-		found = fit(append(found, older...), proto.MaxFound)
+		found := fit(append(waiting, older...), proto.MaxFound)
 		return appendMessages(proto.AppendSearch(dst, len(found)), found), nil
 	})
 }

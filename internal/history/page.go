@@ -17,12 +17,12 @@ func (h *History) Page(ctx context.Context, dst []byte, p proto.Page, newest int
 }
 
 // Search fails: only a [Log] can search.
-func (h *History) Search(_ context.Context, dst, _ []byte, _ int64) ([]byte, error) {
+func (h *History) Search(_ context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
 	return dst, errors.New("only a history file can be searched")
 }
 
 // look bounds a look, and logs once that the archive cannot be read, until it can be. A
-// look that its client has canceled says nothing about the archive.
+// look that its client has canceled, or made too costly, says nothing about the archive.
 func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, error)) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err // it may not even have a turn
@@ -30,7 +30,7 @@ func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, er
 	limited, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
 	block, err := do(limited)
-	if failing := err != nil; ctx.Err() == nil && h.failing.Swap(failing) != failing {
+	if failing := err != nil; ctx.Err() == nil && !errors.Is(err, errCostly) && h.failing.Swap(failing) != failing {
 		if failing {
 			h.log.Error("the history cannot be read", "error", err)
 		} else {

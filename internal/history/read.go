@@ -66,12 +66,17 @@ func (f *file) After(ctx context.Context, id int64, n int) ([]Message, error) {
 func (f *file) Lost(context.Context) int64 { return 0 }
 
 // maxRanked bounds how many messages have the words of a search, each word counted
-// separately, for the best matches to be found. SQLite's bm25 visits all of them, and
-// nothing can interrupt it meanwhile.
+// separately, for the best matches to be found. SQLite's bm25 visits all of them.
 const maxRanked = 20_000
 
-const matches = "SELECT id, at, sender, message.text FROM word JOIN message ON id = word.rowid " +
-	"WHERE word MATCH ? AND word.rowid > 0 AND word.rowid <= ? ORDER BY "
+// The best matches are chosen in the index alone, so that SQLite reads no other texts.
+const (
+	matches       = "FROM word WHERE word MATCH ? AND rowid > 0 AND rowid <= ? ORDER BY "
+	newestMatches = "SELECT id, at, sender, text FROM message WHERE id IN (SELECT rowid " + matches +
+		"rowid DESC LIMIT ?) ORDER BY id DESC"
+	bestMatches = "SELECT id, at, sender, text FROM (SELECT rowid AS id, rank " + matches +
+		"rank, rowid DESC LIMIT ?) JOIN message USING (id) ORDER BY rank, id DESC"
+)
 
 // search returns the messages up to newest that have all words, best first, ties newest
 // first. If the words are in more than so many messages, the newest matches come first
@@ -85,11 +90,11 @@ func (f *file) search(ctx context.Context, words string, newest int64, ranked in
 	if err != nil || missing {
 		return nil, err
 	}
-	order := "rank, word.rowid DESC LIMIT ?"
+	query := bestMatches
 	if common {
-		order = "word.rowid DESC LIMIT ?"
+		query = newestMatches
 	}
-	return f.query(ctx, proto.MaxBlock, matches+order, strings.Join(phrases, " "), newest, proto.MaxFound)
+	return f.query(ctx, proto.MaxBlock, query, strings.Join(phrases, " "), newest, proto.MaxFound)
 }
 
 // areCommon reports whether phrases are in more messages together than so many, and whether one

@@ -2,7 +2,9 @@ package history
 
 import (
 	"context"
+	"errors"
 	"runtime"
+	"sync"
 	"time"
 
 	"parley/proto"
@@ -12,19 +14,29 @@ import (
 // . SQLite's log of changes only grows while somebody reads the file.
 const lookTime = 5 * time.Second
 
+// quickTime is how long one search may keep the next one waiting.
+const quickTime = 200 * time.Millisecond
+
+// errCostly ends a search that takes too long. Any client can cause that with a healthy file.
+var errCostly = errors.New("the search takes too long")
+
 // turns are the places of those who look into the history. They wait for one in the order in
 // which they came. A session has one look at a time, so however much a client asks for, others
 // get their turn after one of its looks.
-type turns struct{ pages, searches chan struct{} }
+type turns struct{ pages, searches, slow chan struct{} }
+
+// How many pages, searches and slow searches run at a time, at most.
+const maxPages, maxSearches, maxSlow = 2, 4, 1
 
 // newTurns lets few search at a time: a search takes a processor for as long as it lasts.
 func newTurns() turns {
-	return turns{make(chan struct{}, 2), make(chan struct{}, max(1, runtime.NumCPU()/4))}
+	searches := min(max(1, runtime.NumCPU()/4), maxSearches)
+	return turns{make(chan struct{}, maxPages), make(chan struct{}, searches), make(chan struct{}, maxSlow)}
 }
 
 // Turn waits for a place to do what a command asks for: proto.History or proto.Search. The
-// caller ends its turn with done. The error is that of ctx, or says that the wait took longer than
-// an answer may.
+// caller ends its turn with done, once or more often. The error is that of ctx, or says that the
+// wait took longer than an answer may.
 func (h *History) Turn(ctx context.Context, verb proto.Verb) (done func(), err error) {
 	places := h.turns.pages
 	if verb == proto.Search {
@@ -34,21 +46,41 @@ func (h *History) Turn(ctx context.Context, verb proto.Verb) (done func(), err e
 	defer cancel()
 	select {
 	case places <- struct{}{}:
-		return func() { <-places }, nil
+		return sync.OnceFunc(func() { <-places }), nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
+// quickOrSlow runs a search in the caller's turn. After quickTime it cancels the search, ends the
+// turn with done, and begins again among the slow ones. So those delay only each other.
+func (t turns) quickOrSlow(ctx context.Context, done func(), search func(context.Context) error) error {
+	quick, cancel := context.WithTimeout(ctx, quickTime)
+	defer cancel()
+	if err := search(quick); err == nil || quick.Err() == nil {
+		return err
+	}
+	done()
+	select {
+	case t.slow <- struct{}{}:
+		defer func() { <-t.slow }()
+		if err := search(ctx); err == nil || ctx.Err() == nil {
+			return err
+		}
+	case <-ctx.Done():
+	}
+	return errCostly
+}
+
 // all takes all places, one after the other, until done: then nobody looks.
 func (t turns) all() (done func()) {
-	for _, places := range []chan struct{}{t.searches, t.pages} {
+	for _, places := range []chan struct{}{t.slow, t.searches, t.pages} {
 		for range cap(places) {
 			places <- struct{}{}
 		}
 	}
 	return func() {
-		for _, places := range []chan struct{}{t.searches, t.pages} {
+		for _, places := range []chan struct{}{t.slow, t.searches, t.pages} {
 			for range cap(places) {
 				<-places
 			}

@@ -77,7 +77,7 @@ func TestLogShrinks(t *testing.T) {
 	if !saved.Stored() {
 		t.Error("not kept")
 	}
-	if block, err := m.h.Search(context.Background(), nil, []byte("last"), m.h.Newest()); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
+	if block, err := m.h.Search(context.Background(), nil, []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
 		t.Errorf("%q, %v", block, err)
 	}
 }
@@ -153,6 +153,42 @@ func TestTurns(t *testing.T) {
 	})
 }
 
+// Slow searches run one after the other, and a quick one passes them.
+//
+// Rules: X-10
+func TestSlowSearchesStepAside(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, began := open(t, history.Options{}), time.Now()
+		search := func(takes time.Duration) {
+			done, err := m.h.Turn(t.Context(), proto.Search)
+			if err == nil {
+				defer done()
+				err = m.h.QuickOrSlow(t.Context(), done, func(ctx context.Context) error {
+					select {
+					case <-time.After(takes):
+					case <-ctx.Done():
+					}
+					return ctx.Err()
+				})
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		}
+		var slow sync.WaitGroup
+		for range 4 {
+			slow.Go(func() { search(time.Second) })
+		}
+		synctest.Wait()
+		if search(time.Millisecond); time.Since(began) >= time.Second {
+			t.Errorf("the quick search took %v", time.Since(began))
+		}
+		if slow.Wait(); time.Since(began) < 4*time.Second {
+			t.Errorf("the slow searches took %v together", time.Since(began))
+		}
+	})
+}
+
 // TestTurnIsBounded has all places taken for good: the wait for one ends.
 //
 // Rules: X-10
@@ -219,7 +255,7 @@ func TestSearchOfCommonWords(t *testing.T) {
 		"common":      "a common word 9",
 		"rare common": "a common and rare word",
 	} {
-		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest())
+		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest(), func() {})
 		_, lines, _ := strings.Cut(string(block), "\n")
 		if first, _, _ := strings.Cut(lines, "\n"); err != nil || !strings.HasSuffix(first, "msg alice "+want) {
 			t.Errorf("%s: first %q, want %q (%v)", words, first, want, err)
@@ -227,7 +263,7 @@ func TestSearchOfCommonWords(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := m.h.Search(ctx, nil, []byte("common"), m.h.Newest()); err == nil {
+	if _, err := m.h.Search(ctx, nil, []byte("common"), m.h.Newest(), func() {}); err == nil {
 		t.Error("a search that was called off has an answer")
 	}
 }
@@ -243,7 +279,7 @@ func TestSearchWithAStuckDisk(t *testing.T) {
 	saved := m.say("the Wörd is on its way", "another")
 	search := func(newest int64) string {
 		began := time.Now()
-		found, err := m.h.Search(t.Context(), nil, []byte("WORD"), newest)
+		found, err := m.h.Search(t.Context(), nil, []byte("WORD"), newest, func() {})
 		if took := time.Since(began); err != nil || took > 4*time.Second { // a change waits for 30 s
 			t.Errorf("%v after %v", err, took)
 		}
@@ -316,7 +352,7 @@ func TestSearchForALongLine(t *testing.T) {
 	}
 	m.say(strings.Join(words, " "), strings.Join(words[1:], " ")).Stored()
 	query := strings.Repeat("word0 ", 100) + strings.Join(words, " ") + " another"
-	block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest())
+	block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
 	if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
 		t.Errorf("%q, %v", head, err)
 	}
@@ -331,7 +367,7 @@ func TestSearchForALongWord(t *testing.T) {
 	for _, query := range []string{
 		strings.Repeat("a\u0903", 100), strings.Repeat("a\u19b0", 100), strings.Repeat("a\u1cf2", 32) + " b", "किताब",
 	} {
-		block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest())
+		block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
 		if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
 			t.Errorf("%.4q: %q, %v", query, head, err)
 		}

@@ -39,13 +39,13 @@ func (m *Member) turn(verb proto.Verb) {
 
 // find runs the query.
 func (l *query) find(a session.Ask) {
-	m := l.member
+	m, done := l.member, l.done
 	m.out.Go(func() {
 		var r session.Reply
 		if a.Kind == session.Page {
 			r.Lines, r.Err = m.room.archive().Page(l.ctx, nil, a.Page, a.Newest)
 		} else {
-			r.Lines, r.Err = m.room.archive().Search(l.ctx, nil, a.Words, a.Newest)
+			r.Lines, r.Err = m.room.archive().Search(l.ctx, nil, a.Words, a.Newest, done)
 		}
 		m.out.Post(func() {
 			l.end()

@@ -27,7 +27,7 @@ func (*past) Page(_ context.Context, dst []byte, _ proto.Page, _ int64) ([]byte,
 	return proto.AppendHistory(dst, 0, false), nil
 }
 
-func (*past) Search(_ context.Context, dst, _ []byte, _ int64) ([]byte, error) {
+func (*past) Search(_ context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
 	return proto.AppendSearch(dst, 0), nil
 }
 

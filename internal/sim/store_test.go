@@ -113,7 +113,7 @@ func (s *store) Page(ctx context.Context, dst []byte, p proto.Page, newest int64
 }
 
 // Search finds nothing.
-func (s *store) Search(ctx context.Context, dst, _ []byte, _ int64) ([]byte, error) {
+func (s *store) Search(ctx context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
 	return proto.AppendSearch(dst, 0), ctx.Err()
 }
 
