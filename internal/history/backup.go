@@ -193,10 +193,43 @@ func (l *Log) backUpNow() error {
 	if err := errors.Join(l.present(), l.file.awaitDisk(closeTime)); err != nil {
 		return err
 	}
+	if err := l.preserveBackup(); err != nil {
+		return err
+	}
 	messages, err := backup(l.life, l.lock.name, l.opts.Backup)
 	if err == nil {
 		l.backedUp.Store(began.Unix())
 		l.log.Info("backed up the history", "file", l.opts.Backup, "messages", messages, "seconds", time.Since(began).Seconds())
 	}
 	return err
+}
+
+// accountedFor reports whether a file has the message ?1, or has removed it on purpose. ?2 is the
+// number of erasures while it still had it, and ?3 the number of messages that it retains, or 0.
+const accountedFor = `SELECT EXISTS (SELECT 1 FROM message WHERE id = ?1)
+	OR erasures > ?2 AND lost < ?1
+	OR ?3 > 0 AND ?3 <= (SELECT count(*) FROM message WHERE id > ?1) FROM state`
+
+// preserveBackup renames the backup for good if the history lacks its newest message. Then the history
+// was lost or replaced, and two more backups would destroy the last copies of it.
+func (l *Log) preserveBackup() error {
+	var id, at, erasures int64
+	retention := l.opts.Retention
+	hasMessages := Owns(l.opts.Backup) && readOnly(l.opts.Backup, func(f *file) error {
+		const newest = "SELECT id, at, (SELECT erasures FROM state) FROM message ORDER BY id DESC LIMIT 1"
+		return f.read.QueryRow(newest).Scan(&id, &at, &erasures)
+	}) == nil
+	if !hasMessages || hasLog(l.opts.Backup) || retention.For > 0 && at < l.now().Add(-retention.For).UnixMilli() {
+		return nil
+	}
+	var ok bool
+	if err := l.file.read.QueryRowContext(l.life, accountedFor, id, erasures, retention.Lines).Scan(&ok); ok || err != nil {
+		return err
+	}
+	name := fmt.Sprint(l.opts.Backup, ".until-", id)
+	if err := os.Rename(l.opts.Backup, name); err != nil {
+		return err
+	}
+	l.log.Error("the history lacks messages that its last backup has: restore that copy, or delete it", "file", name, "newest", formatTime(at))
+	return nil
 }

@@ -210,3 +210,51 @@ func TestKilledBackupsDoNotPileUp(t *testing.T) {
 		}
 	}
 }
+
+// If a history is lost and nobody notices, regular backups must not replace its last copies.
+// Messages that were removed on purpose must not stay in a copy, though.
+func TestBackupOfALostHistoryStays(t *testing.T) {
+	lose := func(t *testing.T, file string) { must(t, os.Remove(file)) }
+	nothing := func(*testing.T, string) {}
+	for name, test := range map[string]struct {
+		happens   func(t *testing.T, file string)
+		retention history.Retention
+		stays     int
+	}{
+		"nothing":         {nothing, history.Retention{}, 0},
+		"too old":         {nothing, history.Retention{For: time.Second}, 0},
+		"too many":        {nothing, history.Retention{Lines: 1}, 0},
+		"lost":            {lose, history.Retention{}, 1},
+		"lost, not old":   {lose, history.Retention{For: time.Hour}, 1},
+		"lost, not many":  {lose, history.Retention{Lines: 2}, 1},
+		"an earlier copy": {func(t *testing.T, file string) { edit(t, file, "DELETE FROM message") }, history.Retention{}, 1},
+		"erased": {func(t *testing.T, file string) {
+			_, err := history.Erase(t.Context(), file, "alice")
+			must(t, err)
+		}, history.Retention{}, 0},
+	} {
+		file, backup, log := stored(t, "precious"), newFile(t), make(firstLines, 10)
+		_, err := history.Backup(t.Context(), file, backup)
+		must(t, err)
+		test.happens(t, file)
+		opts := history.Options{File: file, Retention: test.retention, Now: func() time.Time { return noon.Add(time.Minute) }}
+		h, err := history.Open(opts)
+		must(t, err)
+		_, saved := h.Store([]byte("msg bob later\n"), 1)
+		saved.Stored()
+		h.Prune()
+		h.Close(t.Context())
+
+		opts.Backup, opts.BackupEvery, opts.Log = backup, time.Millisecond, slog.New(slog.NewTextHandler(log, nil))
+		h, err = history.Open(opts)
+		must(t, err)
+		log.await(t, "backed up")
+		log.await(t, "backed up")
+		h.Close(t.Context())
+		copies, _ := filepath.Glob(backup + "*")
+		copies = slices.DeleteFunc(copies, func(name string) bool { return name == backup || name == backup+history.Old })
+		if len(copies) != test.stays || len(copies) > 0 && !strings.Contains(exported(t, copies[0])[0].line, "precious") {
+			t.Errorf("%s: the additional copies are %q", name, copies)
+		}
+	}
+}

@@ -72,3 +72,6 @@ func (l *Log) CloseReaders() { l.file.read.SetMaxIdleConns(0) }
 func (l *Log) QuickOrSlow(ctx context.Context, done func(), search func(context.Context) error) error {
 	return l.turns.quickOrSlow(ctx, done, search)
 }
+
+// Prune removes old messages now.
+func (l *Log) Prune() { l.prune() }
