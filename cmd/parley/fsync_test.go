@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"parley/internal/history"
 )
 
 // A stamped sender gets its answer after its message is on disk. In the system calls of a
@@ -56,6 +59,26 @@ func TestEveryAnswerIsAfterASync(t *testing.T) {
 		t.Errorf("%d answers and %d syncs of %d messages", answers, syncs, messages)
 	}
 	t.Logf("%d syncs before %d answers", syncs, answers)
+}
+
+// A backup goes to the disk in parts, so that a server's commits do not wait behind all of it.
+func TestBackupIsSyncedInParts(t *testing.T) {
+	if err := exec.Command("strace", "true").Run(); err != nil {
+		t.Skip("strace does not work here: ", err)
+	}
+	dir := t.TempDir()
+	program, file := filepath.Join(dir, "parley"), filepath.Join(dir, "said.db")
+	h, err := history.Open(history.Options{File: file})
+	if err := errors.Join(err, os.Symlink(os.Args[0], program)); err != nil {
+		t.Fatal(err)
+	}
+	h.Close(t.Context())
+	// Slow writes stand in for a large file.
+	trace, err := exec.Command("strace", "-f", "-y", "-e", "trace=pwrite64,fdatasync", "-e", "inject=pwrite64:delay_enter=100ms",
+		program, "history", "backup", file, "--to", file+".copy").CombinedOutput()
+	if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*pwrite64\(`).Match(trace) {
+		t.Errorf("no sync before the last write (%v):\n%s", err, trace)
+	}
 }
 
 // interruptChild ends the program that strace has started. strace ignores the signal, and ends

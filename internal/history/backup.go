@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,7 +81,7 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 		return 0, err
 	}
 	defer os.Remove(draft.Name()) // fails if the file has been renamed
-	if messages, err = copyChecked(ctx, draft.Name(), from); err == nil {
+	if messages, err = copyChecked(ctx, draft, from); err == nil {
 		err = errors.Join(finish(draft), draft.Sync())
 	}
 	if err := errors.Join(err, draft.Close()); err != nil {
@@ -96,16 +97,17 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 }
 
 // copyChecked copies a history file into an empty file, and checks all of the copy.
-func copyChecked(ctx context.Context, to, from string) (messages int64, err error) {
+func copyChecked(ctx context.Context, to *os.File, from string) (messages int64, err error) {
 	err = readOnly(from, func(f *file) error {
-		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to))
-		return err
+		stop := keepSyncing(to)
+		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to.Name()))
+		return errors.Join(err, stop())
 	})
 	if err != nil {
 		return 0, err
 	}
 	var found string
-	err = readOnly(to, func(f *file) error {
+	err = readOnly(to.Name(), func(f *file) error {
 		const check = "SELECT integrity_check, (SELECT count(*) FROM message) FROM pragma_integrity_check"
 		return f.read.QueryRowContext(ctx, check).Scan(&found, &messages)
 	})
@@ -113,6 +115,24 @@ func copyChecked(ctx context.Context, to, from string) (messages int64, err erro
 		err = fmt.Errorf("it is damaged: %s", found)
 	}
 	return messages, err
+}
+
+// keepSyncing syncs a file again and again, until stop. If the disk got a large copy all at once,
+// the commits of a server would wait behind it.
+func keepSyncing(f *os.File) (stop func() error) {
+	result := make(chan error)
+	go func() {
+		var err error // the system reports a failure only once
+		for {
+			select {
+			case <-time.After(groupTime):
+				err = cmp.Or(err, syncData(f))
+			case result <- err:
+				return
+			}
+		}
+	}()
+	return func() error { return <-result }
 }
 
 // parts are the endings of SQLite's names for the files of one database.
