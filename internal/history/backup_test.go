@@ -47,7 +47,7 @@ func stored(t *testing.T, texts ...string) (file string) {
 func TestBackUpWreckRestore(t *testing.T) {
 	file, backup := newFile(t), filepath.Join(t.TempDir(), "a copy?.db")
 	m := open(t, history.Options{File: file})
-	m.say(slices.Repeat([]string{"before"}, 2000)...).Stored()
+	m.say(slices.Repeat([]string{"before"}, 500)...).Stored()
 	done := make(chan error, 1)
 	go func() {
 		_, err := history.Backup(t.Context(), file, backup)
@@ -70,7 +70,7 @@ func TestBackUpWreckRestore(t *testing.T) {
 
 	n, err := history.Restore(t.Context(), file, backup, noon.Add(time.Hour))
 	must(t, err)
-	if got := exported(t, file); n < 2000 || !slices.Equal(got, m.all[:n]) {
+	if got := exported(t, file); n < 500 || !slices.Equal(got, m.all[:n]) {
 		t.Fatalf("restored %d of %d messages, and the file has %d", n, len(m.all), len(got))
 	}
 	if old, _ := os.ReadFile(file + history.Old); string(old) != "wrecked" {

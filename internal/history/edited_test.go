@@ -172,7 +172,7 @@ func TestFutureIsPruned(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const many = 2500
+		const many = 1100 // more than the server examines at once
 		_, saved := h.Store(bytes.Repeat([]byte("msg bob future\n"), many), many)
 		saved.Stored()
 		h.Close(context.Background())

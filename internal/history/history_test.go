@@ -294,27 +294,13 @@ func sameSet(a, b string) bool {
 // After an operator has erased messages without a running server, no byte of them is in
 // the file. SQLite leaves parts of pages behind when it moves messages.
 func TestEraseLeavesNothing(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	rng := rand.New(rand.NewPCG(1, 2))
-	var wire []byte
-	const messages, people = 12_000, 4
-	for i := range messages {
-		text := fmt.Appendf(nil, "secret%d %s", i, strings.Repeat("x", rng.IntN(300)))
-		wire = proto.AppendPublic(wire, fmt.Sprintf("person%d", rng.IntN(people)), text)
-	}
-	if _, saved := m.h.Store(wire, messages); !saved.Stored() {
-		t.Fatal("not kept")
-	}
-	m.h.Close(t.Context())
-	for i := range people {
-		name := fmt.Sprintf("person%d", i)
-		if _, err := history.Erase(t.Context(), file, name); err != nil {
-			t.Fatal(err)
-		}
-		if b, err := os.ReadFile(file); err != nil || bytes.Contains(b, []byte(name)) {
-			t.Errorf("the file still has something of %s (%v)", name, err)
-		}
+	file := stored(t, "one", "two")
+	// It takes thousands of messages until that happens. Free pages stand in for those parts.
+	edit(t, file, "PRAGMA secure_delete = OFF; CREATE TABLE gap AS SELECT ?; DROP TABLE gap", strings.Repeat("alice", 20_000))
+	_, err := history.Erase(t.Context(), file, "alice")
+	must(t, err)
+	if b, err := os.ReadFile(file); err != nil || bytes.Contains(b, []byte("alice")) {
+		t.Errorf("the file still has something of alice (%v)", err)
 	}
 }
 

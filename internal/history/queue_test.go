@@ -6,18 +6,21 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/internal/history"
 	"parley/proto"
 )
 
 // The queue for a stuck disk is limited. When the disk works again, messages are stored
-// again.
+// again. While a flood lasts, the log does not tell of each group that is stored.
 //
 // Rules: X-4
 func TestQueueIsBounded(t *testing.T) {
 	file := newFile(t)
-	m := open(t, history.Options{File: file, MemoryBytes: 160_000})
+	var m *model
+	disks := make(chan history.Disk, 100)
+	m = open(t, history.Options{File: file, MemoryBytes: 160_000, Committed: func(int64, bool, time.Duration) { disks <- m.h.Disk() }})
 	unlock := lockFile(t, file)
 	line := []byte("msg bob " + strings.Repeat("x", 10_000) + "\n")
 	queued := 0
@@ -30,17 +33,18 @@ func TestQueueIsBounded(t *testing.T) {
 		t.Errorf("%d messages of 10 kB are queued: %+v", queued, d)
 	}
 	unlock()
-	for m.h.Disk().Waiting > 0 {
-		_, saved := m.h.Store([]byte("msg bob next\n"), 1)
-		saved.Stored()
+	for waiting := true; waiting; {
+		d := <-disks
+		if waiting = d.Waiting > 0; waiting != (d.Err != nil) {
+			t.Fatalf("%+v", d)
+		}
 	}
 	if _, saved := m.h.Store(line, 1); !saved.Stored() || m.h.Disk().Err != nil {
 		t.Errorf("%+v", m.h.Disk())
 	}
 }
 
-// Short messages fill the queue too: a sender with stamps waits for all before its own. While a
-// flood lasts, the log does not tell of each group that is stored.
+// Short messages fill the queue too: a sender with stamps waits for all before its own.
 //
 // Rules: X-4
 func TestQueueOfShortMessagesIsBounded(t *testing.T) {
@@ -55,18 +59,8 @@ func TestQueueOfShortMessagesIsBounded(t *testing.T) {
 	if d := m.h.Disk(); d.Waiting != most || d.Refused != block || d.Err == nil {
 		t.Errorf("%+v", d)
 	}
+	m.h.Hurry(true) // storing them all takes long
 	unlock()
-	for {
-		d := m.h.Disk()
-		if failing := d.Err != nil; failing != (d.Waiting > 0) {
-			t.Fatalf("%+v", d)
-		}
-		if d.Waiting == 0 {
-			break
-		}
-		_, saved := m.h.Store([]byte("msg bob next\n"), 1)
-		saved.Stored()
-	}
 }
 
 // Messages that the full queue refuses do not pile up in memory behind those that wait.

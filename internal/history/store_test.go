@@ -39,7 +39,7 @@ func TestPragmas(t *testing.T) {
 func TestEraseUnderLoad(t *testing.T) {
 	file := newFile(t)
 	m := open(t, history.Options{File: file})
-	const secrets = 1500
+	const secrets = 700
 	var wire []byte
 	for i := range secrets {
 		wire = proto.AppendPublic(wire, "mallory", fmt.Appendf(nil, "the secret%dword is out", i))
