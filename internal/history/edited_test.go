@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -100,6 +101,18 @@ func TestEditedByHand(t *testing.T) {
 	if _, err := history.Open(history.Options{File: file}); err == nil || !strings.Contains(err.Error(), "newest ID") {
 		t.Errorf("an ID beyond all: %v", err)
 	}
+}
+
+// The index follows a text that somebody corrects by hand. Otherwise erase and retention would
+// remove words that the index does not have, and SQLite would report a damaged file.
+func TestTextChangedByHand(t *testing.T) {
+	file := stored(t, "insult")
+	edit(t, file, "UPDATE message SET text = 'removed by the teacher'")
+	if err := history.Search(t.Context(), file, "insult", func(history.Message) error { return errors.New("still found") }); err != nil {
+		t.Error(err)
+	}
+	_, err := history.Erase(t.Context(), file, "alice")
+	must(t, err)
 }
 
 // A row with an ID above all that were given does not stand in the way.

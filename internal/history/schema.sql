@@ -18,6 +18,10 @@ END;
 CREATE TRIGGER message_gone AFTER DELETE ON message BEGIN
 	INSERT INTO word (word, rowid, text) VALUES ('delete', old.id, old.text);
 END;
+CREATE TRIGGER message_edited AFTER UPDATE OF id, text ON message BEGIN
+	INSERT INTO word (word, rowid, text) VALUES ('delete', old.id, old.text);
+	INSERT INTO word (rowid, text) VALUES (new.id, new.text);
+END;
 
 -- One row: what is true of the whole file.
 CREATE TABLE state (
