@@ -90,7 +90,10 @@ func (f *file) gently(ctx context.Context, change func(*sql.Tx) (more bool, err 
 		if err != nil {
 			return err
 		}
-		time.Sleep(3 * max(time.Since(began), 5*time.Millisecond))
+		select {
+		case <-time.After(3 * max(time.Since(began), 5*time.Millisecond)):
+		case <-ctx.Done():
+		}
 	}
 	return ctx.Err()
 }
@@ -111,8 +114,11 @@ func removeSome(tx *sql.Tx, condition, note string, arg any) (removed int64, err
 }
 
 // setIndex changes a setting of the index, which stays in the file.
-func (f *file) setIndex(name string, value int) error {
-	return f.change("INSERT INTO word (word, rank) VALUES (?, ?)", name, value)
+func (f *file) setIndex(ctx context.Context, name string, value int) error {
+	return f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
+		_, err = tx.Exec("INSERT INTO word (word, rank) VALUES (?, ?)", name, value)
+		return false, err
+	})
 }
 
 // merge merges some pages of the index. There are more if it wrote so many: what a server
@@ -138,14 +144,14 @@ func (f *file) scrub(ctx context.Context) error {
 		return err
 	}
 	// Without it, FTS5 leaves an index in three parts as it is, with the work half done.
-	if err := f.setIndex("usermerge", 2); err != nil {
+	if err := f.setIndex(ctx, "usermerge", 2); err != nil {
 		return err
 	}
-	err := f.setIndex("merge", -mergePages) // negative: FTS5 begins to merge all of the index
+	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
 	if err == nil {
 		err = f.gently(ctx, merge)
 	}
-	if err = errors.Join(err, f.setIndex("usermerge", 4)); err != nil {
+	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
 		return err
 	}
 	return f.awaitEmptyLog(ctx)

@@ -54,8 +54,8 @@ func (l *Log) tendMessages() {
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
 // whose senders would wait for up to a second.
 func (l *Log) tendIndex() {
-	_ = l.file.setIndex("automerge", 0)
-	_ = l.file.setIndex("crisismerge", 256)
+	_ = l.file.setIndex(l.life, "automerge", 0)
+	_ = l.file.setIndex(l.life, "crisismerge", 256)
 	l.tend(func(bool) { _ = l.file.gently(l.life, merge) })
 }
 
