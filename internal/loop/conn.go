@@ -50,6 +50,7 @@ type Conn struct {
 	readable bool // a read would not wait
 	writable bool // a write would not wait
 	failed   bool // the network has reported an error
+	finished bool // the peer's FIN has arrived, perhaps behind unread input
 	deaf     bool // the peer has said that it reads no more
 	queued   bool // in loop.ready
 	dirty    bool // in loop.dirty
@@ -85,7 +86,7 @@ func (c *Conn) ready(read, write, failed bool) {
 	c.writable = c.writable || write || failed
 	c.failed = c.failed || failed
 	c.queue()
-	if write || failed {
+	if write || failed || c.finished {
 		c.Touch()
 	}
 }
@@ -160,7 +161,10 @@ func (c *Conn) tend() {
 	if c.failed && !c.peer.Reads() || c.deaf && c.peer.State() == session.Full {
 		c.peer.Broken(c.loop.now)
 	}
-	c.write()
+	if c.write(); c.finished {
+		c.peer.Probe()
+		c.write()
+	}
 	switch state := c.peer.State(); {
 	case state == session.Gone:
 		c.close()

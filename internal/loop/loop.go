@@ -23,6 +23,7 @@ import (
 type Peer interface {
 	Receive(now time.Time, b []byte)
 	EOF(now time.Time)
+	Probe()
 	Lost(now time.Time)
 	Silent(now time.Time)
 	Broken(now time.Time)

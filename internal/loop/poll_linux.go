@@ -107,6 +107,7 @@ func (p *poller) report() {
 			s.accept()
 			continue
 		}
+		s.conn.finished = s.conn.finished || ev.Events&unix.EPOLLRDHUP != 0
 		s.more = s.more || ev.Events&(unix.EPOLLRDHUP|unix.EPOLLPRI) != 0
 		s.conn.ready(ev.Events&(unix.EPOLLIN|unix.EPOLLPRI|unix.EPOLLRDHUP) != 0, ev.Events&unix.EPOLLOUT != 0,
 			ev.Events&(unix.EPOLLERR|unix.EPOLLHUP) != 0)
@@ -114,7 +115,7 @@ func (p *poller) report() {
 	p.n = 0
 }
 
-// watch reports when the connection below a guest breaks or its peer has vanished.
+// watch reports when the connection below a guest ends or breaks, or its peer has vanished.
 // While a guest's session is busy nobody reads from it, so a reset would go unnoticed.
 func (p *poller) watch(g *guest) {
 	raw, err := socketOf(g.nc)
@@ -123,7 +124,7 @@ func (p *poller) watch(g *guest) {
 	}
 	_ = raw.Control(func(fd uintptr) { // the descriptor is valid during this call
 		g.watched = &sock{fd: int(fd), conn: &g.conn}
-		_ = p.register(g.watched, unix.EPOLLET) // epoll always reports errors
+		_ = p.register(g.watched, unix.EPOLLRDHUP|unix.EPOLLET) // epoll always reports errors
 	})
 }
 

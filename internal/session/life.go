@@ -188,6 +188,14 @@ func (l *Life) EOF(now time.Time) {
 	}
 }
 
+// Probe reports that EOF waits behind unread input. Only a write can tell a close from a
+// half-close (P-10, P-11). So Probe finds something to send even if all output waits for the disk.
+func (l *Life) Probe() {
+	if l.state == Full && !l.out.empty() {
+		l.out.foretell()
+	}
+}
+
 // Lost reports that the connection is broken. It discards all input and output.
 func (l *Life) Lost(time.Time) { l.Kill(Lost) }
 

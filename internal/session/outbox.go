@@ -22,7 +22,7 @@ type outbox struct {
 // entry is one piece of the stream: whole lines that must not change.
 type entry struct {
 	bytes []byte
-	place *promise // if not nil, the answer is not known yet, and nothing behind it is sent
+	place *promise // if not nil, bytes has at most the answer's beginning, and nothing behind it is sent
 	own   int32    // bytes of memory released with it
 	kind  entryKind
 }
@@ -133,12 +133,21 @@ func (o *outbox) part(m *Memory) (size int) {
 func (o *outbox) fill(p *promise, lines []byte) {
 	for i := range o.queue.all() {
 		if e := &o.queue.all()[i]; e.place == p {
+			o.waiting += len(lines) - len(e.bytes) - p.size()
 			*e = owned(lines)
 			o.places--
-			o.waiting += len(lines) - p.size()
 			o.held += cap(lines)
 			return
 		}
+	}
+}
+
+// foretell releases the first word of the oldest entry, if that waits for the disk. The word is
+// the same whatever the disk does.
+func (o *outbox) foretell() {
+	if e := o.queue.oldest(); e.place != nil && e.place.block != nil && e.bytes == nil {
+		e.bytes = []byte("msgok")
+		o.waiting += len(e.bytes)
 	}
 }
 
@@ -152,11 +161,14 @@ func (o *outbox) withdraw(p *promise, l *Limits) {
 func (o *outbox) gather(iov [][]byte) [][]byte {
 	sent := o.sent
 	for _, e := range o.queue.all() {
-		if e.place != nil || len(iov) == cap(iov) {
+		if len(iov) == cap(iov) {
 			break
 		}
 		if rest := e.bytes[sent:]; len(rest) > 0 {
 			iov = append(iov, rest)
+		}
+		if e.place != nil {
+			break
 		}
 		sent = 0
 	}

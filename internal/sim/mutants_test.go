@@ -21,7 +21,7 @@ var mutants = []struct{ name, file, old, with string }{
 	{"the driver's memory is kept", "session/life.go", "\t\tl.lines.Keep() // the memory belongs to the driver\n", ""},
 	{"a byte is sent twice behind each part", "session/outbox.go", "e.bytes[sent:]", "e.bytes[max(sent-1, 0):]"},
 	{"a sender does not wait for the disk", "session/commands.go", "case r.Wait:", "case false:"},
-	{"what comes later overtakes a place", "session/outbox.go", "if e.place != nil || len(iov) == cap(iov) {", "if len(iov) == cap(iov) {"},
+	{"what comes later overtakes a place", "session/outbox.go", "\t\tif e.place != nil {\n\t\t\tbreak\n\t\t}\n", ""},
 	{"who has gone stays", "session/life.go", "\tl.leave()\n\tl.flush()\n", "\tl.flush()\n"},
 	{"an inbox is never emptied", "session/commands.go", "s.inbox, s.aside = nil, 0", "s.aside = 0"},
 	{"the last of a group is not told", "room/alone.go", "Stamp(0).ID <= upTo", "Stamp(0).ID < upTo"},
