@@ -205,6 +205,9 @@ func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }
 
 func (s *sock) close(_ bool, closed func()) {
 	s.poller.socks[s.fd] = nil
+	if p, ok := s.conn.peer.(interface{ BeforeClose(fd uintptr) }); ok {
+		p.BeforeClose(uintptr(s.fd))
+	}
 	closeFD(s.fd)
 	closed()
 }

@@ -90,6 +90,7 @@ func (svc *service) browse(nc net.Conn, end func(web.Ending)) {
 	at := s.gate.enter(remote.Addr(), true)
 	if at.taken {
 		visitorOf(nc).leave()
+		s.withTail(visitorOf(nc).Patient, at)
 	}
 	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return browser{s.admit(svc, c, remote, svc.encrypts(nc), at), nc, end} })
 }

@@ -2,10 +2,18 @@ package server_test
 
 import (
 	"bufio"
+	"crypto/tls"
+	"fmt"
 	"io"
+	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"parley/internal/server"
+	"parley/proto"
 )
 
 // So many answers wait for the disk that the server neither reads nor writes. It still notices a
@@ -45,4 +53,91 @@ func TestClientLeavesWhileItsLinesWait(t *testing.T) {
 			}
 		})
 	}
+}
+
+// manyHelps have more answers than a narrow client takes, and fewer than the server's kernel does.
+const manyHelps = 300
+
+// abandon makes the server close a connection whose output the client has not read.
+func abandon(t *testing.T, addrs map[string]string, service string) net.Conn {
+	t.Helper()
+	conn, request := dialNarrow(t, addrs[service]), strings.Repeat("help\n", manyHelps)
+	conn.SetDeadline(time.Now().Add(patience))
+	if service != "chat" {
+		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
+	}
+	if service == "web" {
+		request = strings.Repeat("GET /assets/chat.js HTTP/1.1\r\nHost: localhost\r\n\r\n", 2)
+	}
+	io.WriteString(conn, request)
+	conn.(interface{ CloseWrite() error }).CloseWrite()
+	return conn
+}
+
+// inKernel reports whether the kernel still has the server's end of a connection.
+func inKernel(t *testing.T, client net.Conn) bool {
+	t.Helper()
+	table, err := os.ReadFile("/proc/net/tcp")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ends := fmt.Sprintf(":%04X 0100007F:%04X", client.RemoteAddr().(*net.TCPAddr).Port, client.LocalAddr().(*net.TCPAddr).Port)
+	return strings.Contains(string(table), ends)
+}
+
+// Rules: P-15
+func TestUnreadOutputLeavesTheKernel(t *testing.T) {
+	t.Parallel()
+	opts := options()
+	opts.Web, opts.PeerTimeout = "127.0.0.1:0", 2*time.Second
+	overTLS(t, &opts)
+	_, addrs := start(t, opts)
+	conns := make(map[string]net.Conn)
+	for _, service := range []string{"chat", "tls", "web"} {
+		conns[service] = abandon(t, addrs, service)
+	}
+	tick, deadline := time.Tick(patience/100), time.Now().Add(patience)
+	for service, conn := range conns {
+		for inKernel(t, conn) {
+			if (<-tick).After(deadline) {
+				t.Errorf("%s: the kernel still holds the output", service)
+				break
+			}
+		}
+	}
+}
+
+// A closed connection counts until its client has read the rest. A stop does not discard that.
+//
+// Rules: P-10, P-72, P-73
+func TestUnreadOutputKeepsAPlace(t *testing.T) {
+	const closing = 32
+	opts := options()
+	opts.Admission, opts.PeerTimeout = server.Admission{MaxConnsPerIP: 2}, time.Hour
+	srv, addrs := start(t, opts)
+	other := join(t, addrs["chat"])
+	var conns []net.Conn
+	for len(conns) <= closing+1 {
+		conn, first := abandon(t, addrs, "chat"), make([]byte, 1)
+		if conn.Read(first); first[0] != proto.HelpAnswer[0] {
+			break
+		}
+		conns = append(conns, conn)
+		other.until("users", func(a string) bool { return a == "users Anonymous1" })
+	}
+	if len(conns) < closing || len(conns) > closing+1 {
+		t.Fatalf("%d connections have left their output in the kernel", len(conns))
+	}
+	rest := strings.Repeat(proto.HelpAnswer, manyHelps)[1:]
+	lastWords(t, conns[len(conns)-1], rest)
+	for tick := time.Tick(patience / 1000); ; <-tick {
+		p := dial(t, addrs["chat"])
+		io.WriteString(p, "help\n")
+		if line, _ := p.lines.ReadString('\n'); line == proto.HelpAnswer {
+			break
+		}
+		other.ask("help") // fails when the test has no patience left
+	}
+	srv.Close()
+	lastWords(t, conns[0], rest)
 }

@@ -114,14 +114,31 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	case limited && !g.connects.Take(time.Now(), ip, g.rules.ConnectRate):
 		p.limit = "connect_rate"
 	default:
-		p.taken = true
-		g.open++
-		if guest {
-			g.guests++
-		}
-		g.byIP[source]++
+		p.take()
 	}
 	return p
+}
+
+// overstay counts a closed connection that still uses the kernel's memory. If too many are
+// closing, it takes a place, whatever the limits are: the connection is about to return one.
+func (g *gate) overstay(ip netip.Addr) *place {
+	p := &place{gate: g, ip: ip}
+	if !p.part() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		p.take()
+	}
+	return p
+}
+
+// take takes the place. The caller holds the lock.
+func (p *place) take() {
+	p.taken = true
+	p.gate.open++
+	if p.guest {
+		p.gate.guests++
+	}
+	p.gate.byIP[access.Source(p.ip)]++
 }
 
 // part returns the place before the peer can see EOF, because the peer may connect

@@ -59,7 +59,7 @@ func (v *visits) Accept() (net.Conn, error) {
 		}
 		at := v.gate.enter(remoteOf(nc).Addr(), true)
 		if at.taken {
-			return &visitor{v.svc.patient(nc), at, nc.RemoteAddr()}, nil
+			return &visitor{v.svc.server.withTail(v.svc.patient(nc), at), at, nc.RemoteAddr()}, nil
 		}
 		why := at.refusal()
 		if why.line = httpFull; why.limit == notAllowed {

@@ -59,6 +59,8 @@ type Server struct {
 	bansFile string
 	services []*service
 	admin    *service // one of them, or nil: it is closed last
+	// peerTimeout is [Options.PeerTimeout].
+	peerTimeout time.Duration
 	// inherited has the listeners of [Options.Inherited] that no service has taken.
 	inherited inherited
 	// maxVisits is the maximum number of HTTP connections to the page.
@@ -113,7 +115,7 @@ func Listen(opts Options) (*Server, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{log: opts.Log, sessions: opts.Options, peers: make(map[peer]struct{}), observer: opts.Observer}
+	s := &Server{log: opts.Log, sessions: opts.Options, peers: make(map[peer]struct{}), observer: opts.Observer, peerTimeout: opts.PeerTimeout}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}

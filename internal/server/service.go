@@ -148,7 +148,7 @@ func (svc *service) take(nc net.Conn) {
 		svc.turnAway(nc, at, svc.phrase(at.refusal()))
 		return
 	}
-	nc = svc.patient(nc)
+	nc = svc.server.withTail(svc.patient(nc), at)
 	if svc.secure != nil {
 		secure := tls.Server(nc, svc.secure)
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)

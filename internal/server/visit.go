@@ -8,6 +8,7 @@ import (
 	"parley/internal/room"
 	"parley/internal/session"
 	"parley/internal/warmup"
+	"parley/internal/wire"
 	"parley/proto"
 )
 
@@ -136,6 +137,32 @@ func (v *visit) Touch() { v.conn.Touch() }
 
 // Hear is Touch for a session that can handle lines again.
 func (v *visit) Hear() { v.conn.Hear() }
+
+// BeforeClose gets the socket of a connection that the loop polls.
+func (v *visit) BeforeClose(fd uintptr) { v.svc.server.followTail(v.gate, v.ip, fd) }
+
+// withTail makes the tail of any other connection count at the gate of its place. It returns p.
+func (s *Server) withTail(p *wire.Patient, at place) *wire.Patient {
+	p.BeforeClose = func(fd uintptr) { s.followTail(at.gate, at.ip, fd) }
+	return p
+}
+
+// followTail counts a connection that is about to be closed, until the kernel has sent its output.
+func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
+	tail := wire.TailOf(fd)
+	if tail == nil {
+		return
+	}
+	at := g.overstay(ip)
+	follow := func() {
+		tail.Wait(s.accepting, s.peerTimeout)
+		tail.Close()
+		at.leave()
+	}
+	if !s.goWithConnection(follow) {
+		follow() // the server stops, so this does not wait
+	}
+}
 
 // end releases the resources of a closed connection.
 func (v *visit) end(of peer) {

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -19,8 +20,11 @@ type Patient struct {
 	// MaxRead is like a read deadline in bytes: reads fail after so many, until the caller sets
 	// the read deadline again. It limits what TLS collects within one call. 0 is no limit.
 	MaxRead int
+	// BeforeClose, if not nil, gets the socket once, just before it is closed.
+	BeforeClose func(fd uintptr)
 
-	read atomic.Int64 // bytes since the read deadline was set
+	closing sync.Once
+	read    atomic.Int64 // bytes since the read deadline was set
 
 	mu    sync.Mutex // guards all below
 	limit time.Time  // the deadline that the caller set; zero is none
@@ -116,6 +120,16 @@ func (p *Patient) SetWriteDeadline(t time.Time) error {
 // SetDeadline sets the deadlines for reading and writing.
 func (p *Patient) SetDeadline(t time.Time) error {
 	return errors.Join(p.SetReadDeadline(t), p.SetWriteDeadline(t))
+}
+
+// Close calls BeforeClose, and closes the connection.
+func (p *Patient) Close() error {
+	if socket, ok := p.Conn.(syscall.Conn); ok && p.BeforeClose != nil {
+		if raw, err := socket.SyscallConn(); err == nil {
+			p.closing.Do(func() { _ = raw.Control(p.BeforeClose) })
+		}
+	}
+	return p.Conn.Close()
 }
 
 // CloseWrite sends EOF if the connection supports a half-close.

@@ -1,0 +1,57 @@
+package wire
+
+import (
+	"context"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Tail is the output of a closed connection that the kernel has not sent yet. Left alone, the
+// kernel would hold it for minutes, for any number of peers that do not read (decision 43).
+type Tail struct{ fd int }
+
+// TailOf returns the tail of a socket that is about to be closed, or nil if there is none. The
+// peer sees a usual close. A tail has a descriptor until [Tail.Close].
+func TailOf(fd uintptr) *Tail {
+	if notSent(int(fd)) == 0 {
+		return nil
+	}
+	own, err := unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil // the kernel takes over
+	}
+	_ = unix.Shutdown(own, unix.SHUT_RDWR) // fails if the connection has just broken
+	return &Tail{own}
+}
+
+// Wait returns when the tail is sent, or ctx ends. If the peer takes nothing for timeout, Wait
+// gives up, and [Tail.Close] resets the connection.
+func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
+	left, since := notSent(t.fd), time.Now()
+	for pause := 10 * time.Millisecond; left > 0; pause = min(2*pause, time.Second) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause): // after a shutdown, a socket always reports that it is ready
+		}
+		if n := notSent(t.fd); n < left {
+			left, since = n, time.Now()
+		} else if time.Since(since) >= timeout {
+			_ = unix.SetsockoptLinger(t.fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
+			return
+		}
+	}
+}
+
+// Close leaves the rest to the kernel.
+func (t *Tail) Close() { _ = unix.Close(t.fd) }
+
+// notSent returns the number of bytes that wait in a socket. A broken one has none.
+func notSent(fd int) uint32 {
+	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil || info.State == unix.BPF_TCP_CLOSE {
+		return 0
+	}
+	return info.Notsent_bytes
+}

@@ -1,0 +1,20 @@
+//go:build !linux
+
+package wire
+
+import (
+	"context"
+	"time"
+)
+
+// Tail is the unsent output of a closed connection. On this system, it is left to the kernel.
+type Tail struct{}
+
+// TailOf returns nil.
+func TailOf(uintptr) *Tail { return nil }
+
+// Wait does nothing.
+func (*Tail) Wait(context.Context, time.Duration) {}
+
+// Close does nothing.
+func (*Tail) Close() {}
