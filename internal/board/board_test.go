@@ -291,3 +291,14 @@ func TestFloodOfShortLines(t *testing.T) {
 		t.Errorf("%+v", faults)
 	}
 }
+
+// Even if the board mistakes an answer, no formula reaches the teacher's spreadsheet.
+func TestOnlyNamesAreShown(t *testing.T) {
+	b := board.New()
+	c := b.Connect(time.Now(), 1, "chat", "")
+	c.Received(time.Now(), []byte("login =1+1\n"))
+	c.Sent(time.Now(), []byte("loginok\n"), true)
+	if shown := get(t, b, "students.csv") + get(t, b, "state.json"); strings.Contains(shown, "=1") {
+		t.Error(shown)
+	}
+}

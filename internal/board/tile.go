@@ -83,7 +83,9 @@ func (t *tile) receive(at time.Time, from proto.Side, p []byte) {
 // note takes over what the board shows of some lines.
 func (t *tile) note(events []explain.Event) {
 	for _, e := range events {
-		t.Name, t.Sync = e.State.Name, e.State.Sync
+		if t.Sync = e.State.Sync; proto.ValidName([]byte(e.State.Name)) { // spreadsheets would run other texts
+			t.Name = e.State.Name
+		}
 		for _, f := range e.Findings {
 			if f.By == proto.Client {
 				t.fault(f.Rule, f.Text)

@@ -33,6 +33,10 @@ const maxPending = 1000
 
 // await remembers a request until its answer comes.
 func (c *Conversation) await(e *Event, r request) {
+	if c.refused {
+		c.refused = false
+		return
+	}
 	if !c.lost && len(c.pending) == maxPending {
 		e.find(proto.P71, fmt.Sprintf("more than %d lines wait for an answer, so this connection is no longer checked as a whole", maxPending))
 		c.lose()

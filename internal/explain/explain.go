@@ -123,6 +123,7 @@ type Conversation struct {
 	sides   [2]stream
 	pending []request // oldest first
 	lost    bool      // we no longer know which command an answer belongs to
+	refused bool      // the client's unfinished line has its answer already
 	block   int       // messages that still belong to the latest answer
 	state   State
 	stamped bool
@@ -222,6 +223,8 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 	}
 	e.service = c.service
 	switch {
+	case from == proto.Server && c.refusesEarly(text):
+		c.refused = true
 	case c.service == rules.Sum:
 		c.sum(&e, text)
 	case from == proto.Client:
@@ -232,4 +235,16 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 	c.state.Pending = len(c.pending)
 	e.State = c.state
 	return e
+}
+
+// refusesEarly reports whether a line of the server answers a long line before its end (P-8).
+func (c *Conversation) refusesEarly(text []byte) bool {
+	unfinished := len(c.sides[proto.Client].line.bytes)
+	switch {
+	case c.refused || len(c.pending) > 0:
+		return false
+	case c.service == rules.Sum:
+		return unfinished > proto.MaxLine && string(text) == "error"
+	}
+	return unfinished > 0 && string(text)+"\n" == proto.CmdLineTooLong
 }

@@ -211,3 +211,23 @@ func TestAccess(t *testing.T) {
 		t.Error(found)
 	}
 }
+
+// A server refuses a long line before its end. Later answers still belong to their commands.
+//
+// Rules: P-8
+func TestEarlyRefusal(t *testing.T) {
+	for protocol, lines := range map[explain.Protocol][3]string{
+		explain.Chat: {proto.CmdLineTooLong, "login ann", "loginok\n"},
+		explain.Sum:  {"error\n", "1+1", "2\n"},
+	} {
+		c := explain.New(explain.Options{Protocol: protocol})
+		c.Receive(noon, proto.Client, make([]byte, proto.MaxLine+1))
+		if found := show(c.Receive(noon, proto.Server, []byte(lines[0]))); found != "" {
+			t.Errorf("%s: %s", protocol, found)
+		}
+		c.Receive(noon, proto.Client, []byte("\n"+lines[1]+"\n"))
+		if got := c.Receive(noon, proto.Server, []byte(lines[2]))[0].Answers; got != lines[1] {
+			t.Errorf("%s: %q answers %.20q", protocol, lines[2], got)
+		}
+	}
+}
