@@ -30,6 +30,18 @@ func (s *Session) Expel(now time.Time, r Reason, line string) {
 	s.Life.Expel(now, r, line)
 }
 
+// expelIfBanned ends the session if a name is banned, and reports whether it is (P-75).
+func (s *Session) expelIfBanned(now time.Time, name string) bool {
+	if s.Guard == nil {
+		return false
+	}
+	line := s.Guard.Banned(now, name)
+	if line != "" {
+		s.Expel(now, Banned, line)
+	}
+	return line != ""
+}
+
 // unlock handles a command of a peer that still owes a token.
 func (s *Session) unlock(now time.Time, c proto.Command) {
 	s.stats.Lines[c.Verb].Add(1)

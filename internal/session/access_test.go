@@ -43,3 +43,23 @@ func TestExpelWhileAsking(t *testing.T) {
 		p.ends(session.Lingering, session.Kicked)
 	}
 }
+
+// bans is a guard without budgets.
+type bans map[string]string
+
+func (bans) Affords(time.Time) bool                   { return true }
+func (b bans) Banned(_ time.Time, name string) string { return b[name] }
+
+// While a login waits for a cluster, a new ban finds nobody with that name.
+//
+// Rules: P-75
+func TestBanDuringLogin(t *testing.T) {
+	r := newRoom(t)
+	p := r.join()
+	r.later(session.Rename)
+	p.send("login eve\nhelp\n")
+	p.Guard = bans{"eve": proto.CmdBanned}
+	p.Replied(r.now, session.Reply{})
+	p.expect("", "cmderr banned")
+	p.ends(session.Lingering, session.Banned)
+}

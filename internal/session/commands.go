@@ -98,6 +98,9 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 		s.Reply(s.behind)
 		s.behind = ""
 	case Rename:
+		if s.expelIfBanned(now, a.Name) { // since the request
+			return false
+		}
 		s.renamed(a.Name, r.Err)
 	case Publish:
 		s.published(a.Block, r)
@@ -126,11 +129,8 @@ func (s *Session) login(now time.Time, c proto.Command) Answer {
 		return say(s.loginAnswer(LoginBadName))
 	}
 	name := string(c.Name)
-	if s.Guard != nil {
-		if line := s.Guard.Banned(now, name); line != "" {
-			s.Expel(now, Banned, line)
-			return Answer{}
-		}
+	if s.expelIfBanned(now, name) {
+		return Answer{}
 	}
 	return ask(Ask{Kind: Rename, Name: name})
 }
