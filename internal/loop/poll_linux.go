@@ -137,11 +137,12 @@ func (p *poller) unwatch(g *guest) {
 
 // sock is a TCP connection, or a listener.
 type sock struct {
-	poller *poller
-	fd     int
-	life   int32
-	more   bool // read until nothing is left, because short reads no longer mean that
-	conn   *Conn
+	poller  *poller
+	fd      int
+	life    int32
+	more    bool // read until nothing is left, because short reads no longer mean that
+	emptied bool // the queue of this listener has been empty
+	conn    *Conn
 
 	listener *net.TCPListener // if not nil, this accepts connections; the reference prevents its closing
 	accept   func()
@@ -238,9 +239,10 @@ func (l *Loop) Listen(ln *net.TCPListener, serve func(c *Conn, remote netip.Addr
 			fd, remote, errno := accept(s.fd)
 			switch errno {
 			case 0:
-				l.open(fd, remote, serve)
+				l.open(s, fd, remote, serve)
 			case unix.ECONNABORTED, unix.EINTR:
 			case unix.EAGAIN:
+				s.emptied = true
 				return
 			default:
 				l.poller.rest(s)
@@ -262,8 +264,11 @@ func (p *poller) resume(s *sock) {
 	}
 }
 
-// open turns a socket into a connection.
-func (l *Loop) open(fd int, remote netip.AddrPort, serve func(c *Conn, remote netip.AddrPort) Peer) {
+// open turns a socket from a listener into a connection.
+func (l *Loop) open(from *sock, fd int, remote netip.AddrPort, serve func(c *Conn, remote netip.AddrPort) Peer) {
+	if !from.emptied { // the socket may be older than the listener's options
+		wire.Inherit(from.fd, fd)
+	}
 	var c struct { // one allocation for both
 		sock
 		Conn

@@ -24,6 +24,7 @@ func checkListeners(t *testing.T, inherited bool) {
 	opts := options()
 	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
 	opts.TLSListen, opts.Web, opts.Admin = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
+	early := make(map[string]*peer) // connections from before the start, by address
 	if inherited {
 		var config net.ListenConfig
 		config.SetMultipathTCP(false) // like systemd
@@ -33,6 +34,7 @@ func checkListeners(t *testing.T, inherited bool) {
 				t.Fatal(err)
 			}
 			*address, opts.Inherited = ln.Addr().String(), append(opts.Inherited, ln.(*net.TCPListener))
+			early[*address] = dial(t, *address)
 		}
 	}
 	_, addrs := start(t, opts)
@@ -60,6 +62,9 @@ func checkListeners(t *testing.T, inherited bool) {
 				t.Fatal(err)
 			}
 			checkSocket(t, farEnd(t, p.LocalAddr().(*net.TCPAddr)))
+			if inherited {
+				checkSocket(t, farEnd(t, early[addrs[service]].LocalAddr().(*net.TCPAddr)))
+			}
 		})
 	}
 }

@@ -71,6 +71,9 @@ func (l *Listener) AcceptTCP() (*net.TCPConn, error) {
 		return nil, err
 	}
 	_ = conn.SetKeepAliveConfig(l.keepAlive) // if the connection is broken, the first read reports it
+	if raw, err := conn.SyscallConn(); err == nil {
+		_ = raw.Control(boundUnsent) // it may have arrived before Adopt
+	}
 	return conn, nil
 }
 

@@ -25,3 +25,17 @@ func bequeath(fd uintptr, keepAlive net.KeepAliveConfig) {
 		_ = unix.SetsockoptInt(int(fd), o.level, o.name, o.value) // a test reads them back
 	}
 }
+
+// Inherit copies our options from a listener to a connection that may have arrived before [Adopt].
+func Inherit(listener, fd int) {
+	for level, names := range map[int][]int{
+		unix.SOL_SOCKET:  {unix.SO_KEEPALIVE},
+		unix.IPPROTO_TCP: {unix.TCP_KEEPIDLE, unix.TCP_KEEPINTVL, unix.TCP_KEEPCNT, unix.TCP_NODELAY, unix.TCP_NOTSENT_LOWAT},
+	} {
+		for _, name := range names {
+			if value, err := unix.GetsockoptInt(listener, level, name); err == nil {
+				_ = unix.SetsockoptInt(fd, level, name, value) // a test reads them back
+			}
+		}
+	}
+}
