@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -23,8 +24,18 @@ func (s *Server) administration(name, address string, pages http.Handler, known 
 	// One address cannot take all places.
 	return &service{
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
-		http: s.newHTTP(ownHost(pages, known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
+		http: s.newHTTP(ownHost(inTime(pages), known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
+}
+
+// inTime cancels a request after adminAnswerTimeout. The write deadline is not enough, because a
+// profile extends it.
+func inTime(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), adminAnswerTimeout)
+		defer cancel()
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
 }
 
 // reports answers requests for health, metrics and profiles. A profile shows the

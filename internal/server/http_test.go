@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"net/http/pprof"
 	"net/netip"
 	"strings"
 	"testing"
@@ -80,6 +82,18 @@ func TestEveryPhaseEnds(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A profile extends the deadline of its answer by any time that its request names.
+func TestProfilesEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, began := new(Server), time.Now()
+		s.administration("admin", "", pprof.Handler("heap"), nil).http.Handler.ServeHTTP(httptest.NewRecorder(),
+			httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/?seconds=1000000", nil))
+		if took := time.Since(began); took != adminAnswerTimeout {
+			t.Errorf("it had its place for %v", took)
+		}
+	})
 }
 
 func taken(g *gate) int {
