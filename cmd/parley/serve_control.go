@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -55,6 +56,7 @@ type operator struct {
 	server *server.Server
 	log    *slog.Logger // ignores level, so that no act goes unrecorded
 	level  *slog.LevelVar
+	stop   <-chan struct{} // closed when the server is to stop
 
 	mu     sync.Mutex        // held during a command
 	values map[string]string // the settings in effect
@@ -119,7 +121,7 @@ func (o *operator) reload() (reply control.Reply, err error) {
 	for _, group := range f.groups() {
 		f.settings.flags.AddFlagSet(group)
 	}
-	if err := errors.Join(f.settings.flags.Parse(o.w.args), f.read(o.w.environ)); err != nil {
+	if err := errors.Join(f.settings.flags.Parse(o.w.args), o.read(&f)); err != nil {
 		return reply, err
 	}
 	renewed, err := o.server.Reload(f.opts)
@@ -131,6 +133,23 @@ func (o *operator) reload() (reply control.Reply, err error) {
 		o.level.Set(f.level())
 	}
 	return reply, nil
+}
+
+// readTime is how long a reload waits for its files. Other commands wait behind it.
+const readTime = 20 * time.Second
+
+// read completes f. It cannot cancel the read of a pipe or a network disk, so it may abandon that.
+func (o *operator) read(f *serveFlags) error {
+	result := make(chan error, 1)
+	go func() { result <- f.read(o.w.environ) }()
+	select {
+	case err := <-result:
+		return err
+	case <-o.stop:
+		return errors.New("the server is stopping")
+	case <-time.After(readTime):
+		return errors.New("reading the settings takes too long: use regular files for --config, --access-token and --jokes")
+	}
 }
 
 // adopt notes the values that a reload has applied, and reports what has become of each.

@@ -81,3 +81,27 @@ func TestHangup(t *testing.T) {
 		t.Errorf("%d messages are stored, want %d", stored, messages)
 	}
 }
+
+// A reload may wait for a pipe or a network disk. A stop does not wait with it.
+//
+// Rules: P-73
+func TestStopDuringReload(t *testing.T) {
+	jokes := filepath.Join(t.TempDir(), "jokes")
+	os.WriteFile(jokes, []byte("old"), 0o600)
+	server, _ := startServerWith(t, func(*exec.Cmd) {}, "--jokes", jokes)
+	os.Remove(jokes)
+	if err := syscall.Mkfifo(jokes, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	server.Process.Signal(syscall.SIGHUP)
+	pipe, err := os.OpenFile(jokes, os.O_WRONLY, 0) // returns when the server reads
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pipe.Close()
+	server.Process.Signal(syscall.SIGTERM)
+	defer time.AfterFunc(patience, func() { server.Process.Kill() }).Stop()
+	if err := server.Wait(); err != nil {
+		t.Errorf("the server ended with %v, want exit code 0", err)
+	}
+}
