@@ -218,7 +218,7 @@ func (f *serveFlags) openBoard() (path string) {
 	if f.opts.Board == server.Off {
 		return ""
 	}
-	b := board.New()
+	b := board.New(f.opts.MemoryLimit)
 	f.opts.BoardPage = b
 	f.opts.Observer = func(c server.Connection) server.Observer {
 		return b.Connect(c.Began, c.Session, c.Service, c.Name)

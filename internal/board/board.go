@@ -22,12 +22,15 @@ const (
 	maxEnded   = 1000
 	// maxStudents limits the rows of the table.
 	maxStudents = 1000
+	// A board's room is one of memoryShare of the memory limit, but at most maxRoom bytes.
+	memoryShare, maxRoom = 32, 32 << 20
 )
 
 // Board has a tile for each connection of a server. Make it with [New].
 type Board struct {
 	Path string // of the page; it contains a secret
 
+	room  int // bytes for the queue, and as many for lines without an answer
 	queue queue
 	pages http.Handler
 
@@ -53,6 +56,7 @@ func (b *Board) look(now time.Time, f func()) {
 	for _, event := range b.queue.take() {
 		event()
 	}
+	b.relieve()
 	ended := 0
 	for _, t := range slices.Backward(b.tiles) {
 		if t.Ended != "" {
@@ -62,6 +66,21 @@ func (b *Board) look(now time.Time, f func()) {
 	}
 	b.tiles = slices.DeleteFunc(b.tiles, func(t *tile) bool { return t.old })
 	f()
+}
+
+// relieve stops following connections whose unanswered lines do not fit into the room.
+func (b *Board) relieve() {
+	left := b.room
+	for _, t := range b.tiles {
+		if t.lines == nil {
+			continue
+		}
+		if held := t.lines.Held(); held > max(left, minShare) {
+			t.lose()
+		} else {
+			left -= held
+		}
+	}
 }
 
 // follow explains bytes. A connection with a login shares its steps with the student.

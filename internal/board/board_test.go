@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -100,7 +101,7 @@ func TestZoo(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			b, ended := board.New(), make(chan struct{}, 1)
+			b, ended := board.New(1<<30), make(chan struct{}, 1)
 			opts := server.Defaults()
 			opts.Listen, opts.Sum, opts.Web = "127.0.0.1:0", "127.0.0.1:0", server.Off
 			opts.Observer = func(c server.Connection) server.Observer {
@@ -144,7 +145,7 @@ func TestZoo(t *testing.T) {
 // minutes after the end.
 func TestStudents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := board.New()
+		b := board.New(0)
 		for i, pair := range [][2]string{{"sync\n", "modeok\n"}, {"joke\nsync\n", "joke ha\nmodeok\n"}} {
 			c := b.Connect(time.Now(), uint64(i), "chat", "Anonymous1")
 			c.Received(time.Now(), []byte(pair[0]+"login ann\nhello world\nprivmsg eve hi\n"))
@@ -186,7 +187,7 @@ func TestSegments(t *testing.T) {
 		{"history\njoke\n", "history 1\n@1 2026-11-22T16:49:00.123Z msg bob hi\njoke msg msg msg msg\n"},
 	}
 	for size := 1; size < 200; size++ {
-		b := board.New()
+		b := board.New(0)
 		c := b.Connect(time.Now(), 1, "chat", "Anonymous1")
 		for _, sides := range talk {
 			for part := range slices.Chunk([]byte(sides[0]), size) {
@@ -208,7 +209,7 @@ func TestSegments(t *testing.T) {
 // The memory for a client that floods the server is limited. The others are still followed.
 func TestFlood(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := board.New()
+		b := board.New(0)
 		flood, other := b.Connect(time.Now(), 1, "chat", "one"), b.Connect(time.Now(), 2, "chat", "two")
 		for range 10_000 {
 			flood.Received(time.Now(), []byte("x"))
@@ -227,7 +228,7 @@ func TestFlood(t *testing.T) {
 // Clients that fill the board's memory together do not blind it for the others.
 func TestManyFloods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := board.New()
+		b := board.New(0)
 		student := b.Connect(time.Now(), 0, "chat", "one")
 		for size := 200_000; size > 0; size /= 2 {
 			for range 200 {
@@ -244,7 +245,7 @@ func TestManyFloods(t *testing.T) {
 
 // Many logins remove no student who is here, or who has shown more than a login.
 func TestManyLogins(t *testing.T) {
-	b := board.New()
+	b := board.New(0)
 	logIn := func(name string, more string) *board.Connection {
 		c := b.Connect(time.Now(), 1, "chat", "x")
 		c.Received(time.Now(), []byte("login "+name+"\n"+more))
@@ -270,8 +271,8 @@ func TestManyLogins(t *testing.T) {
 
 // Nobody sees the board without its secret.
 func TestSecret(t *testing.T) {
-	b := board.New()
-	if b.Path == board.New().Path || len(b.Path) < 20 {
+	b := board.New(0)
+	if b.Path == board.New(1<<30).Path || len(b.Path) < 20 {
 		t.Errorf("the path is %s", b.Path)
 	}
 	for _, path := range []string{"/", "/state.json", "/students.csv", "/x/state.json", "//state.json"} {
@@ -285,7 +286,7 @@ func TestSecret(t *testing.T) {
 
 // A line costs the board much more than its bytes, so many short ones are a flood too.
 func TestFloodOfShortLines(t *testing.T) {
-	b := board.New()
+	b := board.New(0)
 	b.Connect(time.Now(), 1, "chat", "").Received(time.Now(), bytes.Repeat([]byte("\n"), 30_000))
 	if faults := look(t, b).Tiles[0].Faults; len(faults) != 1 || !strings.Contains(faults[0].Text, "more than the board") {
 		t.Errorf("%+v", faults)
@@ -294,11 +295,53 @@ func TestFloodOfShortLines(t *testing.T) {
 
 // Even if the board mistakes an answer, no formula reaches the teacher's spreadsheet.
 func TestOnlyNamesAreShown(t *testing.T) {
-	b := board.New()
+	b := board.New(0)
 	c := b.Connect(time.Now(), 1, "chat", "")
 	c.Received(time.Now(), []byte("login =1+1\n"))
 	c.Sent(time.Now(), []byte("loginok\n"), true)
 	if shown := get(t, b, "students.csv") + get(t, b, "state.json"); strings.Contains(shown, "=1") {
 		t.Error(shown)
+	}
+}
+
+// Rules: P-74
+func TestMemoryLimit(t *testing.T) {
+	const limit = 32 << 20
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	logins := func(answer string) func(*testing.T, *board.Board) {
+		return func(t *testing.T, b *board.Board) {
+			for range 100 {
+				c := b.Connect(time.Now(), 1, "chat", "")
+				c.Received(time.Now(), bytes.Repeat([]byte("login "+strings.Repeat("x", 16_000)+"\n"), 15))
+				c.Sent(time.Now(), bytes.Repeat([]byte(answer), 14), false)
+				look(t, b)
+			}
+		}
+	}
+	for name, flood := range map[string]func(*testing.T, *board.Board){
+		"unanswered": logins(""),
+		"answered":   logins(proto.LoginBadName),
+		"connections": func(_ *testing.T, b *board.Board) {
+			for range 30_000 {
+				b.Connect(time.Now(), 1, "chat", "").Ended(time.Now(), "left")
+			}
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b, before := board.New(limit), heap()
+			student := b.Connect(time.Now(), 0, "chat", "")
+			if flood(t, b); heap()-before > limit/8 {
+				t.Errorf("%s: the board holds %d bytes", name, heap()-before)
+			}
+			student.Received(time.Now(), []byte("joke\n"))
+			if tile := look(t, b).Tiles[0]; tile.Last != "joke" {
+				t.Errorf("%s: %+v", name, tile)
+			}
+		})
 	}
 }

@@ -14,9 +14,11 @@ import (
 	"parley/internal/web"
 )
 
-// New returns an empty board with a new secret.
-func New() *Board {
+// New returns an empty board with a new secret. It takes a share of the server's memoryLimit, which
+// is in bytes; 0 is no limit.
+func New(memoryLimit int) *Board {
 	b := &Board{Path: "/" + secret.Text() + "/", tiles: []*tile{}, students: []*student{}, numbers: rand.Perm(maxStudents)}
+	b.room = min(maxRoom, cmp.Or(memoryLimit/memoryShare, maxRoom))
 	pages := http.NewServeMux()
 	files := web.BoardPage()
 	pages.Handle("GET /assets/", files)

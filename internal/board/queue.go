@@ -12,11 +12,11 @@ const (
 	// period is the longest time until the board looks into its queue if nobody looks at
 	// the page.
 	period = 5 * time.Second
-	// maxQueue and maxShare limit the bytes in the queue, in all and of one connection. An
-	// event counts as eventSize more for each of its lines. If others fill the queue, each
+	// maxShare limits the bytes of one connection in the queue. An event counts as eventSize more
+	// for each of its lines, and a new connection as tileSize. If others fill the queue, each
 	// connection still has room for minShare.
-	maxQueue, maxShare, minShare = 32 << 20, 256 << 10, 2 << 10
-	eventSize                    = 100
+	maxShare, minShare  = 256 << 10, 2 << 10
+	eventSize, tileSize = 100, 1 << 10
 	// answerSize is how many bytes of an answer the board needs.
 	answerSize = 64
 )
@@ -34,8 +34,8 @@ type queue struct {
 // server.
 type Connection struct {
 	board *Board
-	tile  *tile
-	lost  bool // there was too much to follow
+	tile  *tile // nil if there was no room for it
+	lost  bool  // there was too much to follow
 
 	// Where the last bytes to the client ended.
 	inMessage bool
@@ -45,8 +45,12 @@ type Connection struct {
 	round, share int // the bytes of this connection in the queue, in that round
 }
 
-// Connect adds a tile. name is what the server calls the connection, if it has a name.
+// Connect adds a tile. name is what the server calls the connection, if it has a name. During a
+// flood of connections, some get no tile.
 func (b *Board) Connect(at time.Time, session uint64, service, name string) *Connection {
+	if !b.queue.admits(2 * b.room) { // more than a flood of lines can take
+		return &Connection{lost: true}
+	}
 	c := &Connection{board: b, tile: newTile(at, session, service, name)}
 	c.add(0, func() { b.tiles = append(b.tiles, c.tile) })
 	return c
@@ -104,7 +108,9 @@ func (c *Connection) answers(p []byte) (short []byte) {
 
 // Ended marks the tile.
 func (c *Connection) Ended(at time.Time, reason string) {
-	c.add(0, func() { c.tile.end(at, reason) })
+	if c.tile != nil {
+		c.add(0, func() { c.tile.end(at, reason) })
+	}
 }
 
 // add adds an event, unless too much is waiting. An event of size 0 always has room.
@@ -115,7 +121,7 @@ func (c *Connection) add(size int, event func()) bool {
 	if c.round != q.round {
 		c.round, c.share = q.round, 0
 	}
-	if size > 0 && c.share+size > minShare && (c.share+size > maxShare || q.size+size > maxQueue) {
+	if size > 0 && c.share+size > minShare && (c.share+size > maxShare || q.size+size > c.board.room) {
 		return false
 	}
 	c.share += size
@@ -124,6 +130,17 @@ func (c *Connection) add(size int, event func()) bool {
 		time.AfterFunc(period, func() { c.board.look(time.Now(), func() {}) })
 	}
 	q.events = append(q.events, event)
+	return true
+}
+
+// admits counts a new tile, unless the queue has reached limit.
+func (q *queue) admits(limit int) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.size >= limit {
+		return false
+	}
+	q.size += tileSize
 	return true
 }
 

@@ -55,8 +55,8 @@ type tile struct {
 	student  *student // whose name it has; before a login, one without a name
 	heard    time.Time
 	old      bool
-	lines    *explain.Conversation
-	answered bool // the first command has an answer
+	lines    *explain.Conversation // nil if the board no longer follows them
+	answered bool                  // the first command has an answer
 }
 
 func newTile(at time.Time, session uint64, service, name string) *tile {
@@ -77,7 +77,9 @@ func (t *tile) receive(at time.Time, from proto.Side, p []byte) {
 	if from == proto.Client {
 		t.heard = at
 	}
-	t.note(t.lines.Receive(at, from, p))
+	if t.lines != nil {
+		t.note(t.lines.Receive(at, from, p))
+	}
 }
 
 // note takes over what the board shows of some lines.
@@ -121,10 +123,15 @@ func (t *tile) fault(rule proto.Rule, text string) {
 	t.Faults = append(slices.DeleteFunc(t.Faults, func(f fault) bool { return f.Rule == rule }), fault{rule, text})
 }
 
-func (t *tile) lose() { t.fault("", "sends more than the board can follow") }
+func (t *tile) lose() {
+	t.fault("", "sends more than the board can follow")
+	t.lines = nil
+}
 
 func (t *tile) end(at time.Time, reason string) {
-	t.note(t.lines.End(at, proto.Client, false))
+	if t.lines != nil {
+		t.note(t.lines.End(at, proto.Client, false))
+	}
 	t.heard, t.Ended = at, strings.ReplaceAll(reason, "_", " ")
 	t.lines = nil
 	t.student.open--

@@ -61,8 +61,7 @@ func (c *Conversation) answer(e *Event, text []byte) {
 			e.find(proto.P43, "no command is waiting for an answer")
 		}
 	default:
-		asked := c.pending[0]
-		c.pending = c.pending[1:]
+		asked := c.takeOldest()
 		e.Answers, e.Took = asked.line, e.At.Sub(asked.at)
 		if err != nil {
 			e.find(malformed(asked.command.Verb, text), quote(asked.line)+" has no such answer")

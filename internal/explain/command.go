@@ -46,6 +46,26 @@ func (c *Conversation) await(e *Event, r request) {
 	}
 }
 
+// takeOldest removes the oldest request, and releases its memory.
+func (c *Conversation) takeOldest() (r request) {
+	r, c.pending[0] = c.pending[0], request{}
+	if c.pending = c.pending[1:]; len(c.pending) == 0 {
+		c.pending = nil
+	}
+	return r
+}
+
+// Held estimates the memory, in bytes, of the client's unfinished and unanswered lines.
+func (c *Conversation) Held() int {
+	const cutSize, requestSize = 8, 128
+	line := c.sides[proto.Client].line
+	held := cap(line.bytes) + cutSize*cap(line.cuts) + requestSize*cap(c.pending)
+	for _, r := range c.pending {
+		held += len(r.line) + len(r.command.Name)
+	}
+	return held
+}
+
 // unsupported says why a line is not a command.
 func unsupported(text []byte) string {
 	switch proto.OpeningOf(text) {

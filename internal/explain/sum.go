@@ -25,8 +25,7 @@ func (c *Conversation) sum(e *Event, text []byte) {
 		e.find(proto.S1, "no request is waiting for an answer")
 		return
 	}
-	asked := c.pending[0]
-	c.pending = c.pending[1:]
+	asked := c.takeOldest()
 	e.Answers, e.Took = asked.line, e.At.Sub(asked.at)
 	if right := add([]byte(asked.line)); right != "" && right != string(text) {
 		rule := proto.S1
