@@ -169,3 +169,12 @@ func fillInbox(t *testing.T, c *lineConn, name string) {
 		c.ask(t, "privmsg "+name+" "+text, "msgok 1")
 	}
 }
+
+// To Go's runtime, a limit of 0 means to collect garbage all the time.
+func TestNoMemoryLimit(t *testing.T) {
+	conn := dialForTest(t, serveForTest(t, "--memory-limit", "0")["admin"])
+	fmt.Fprint(conn, "GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n")
+	if metrics, err := io.ReadAll(conn); !regexp.MustCompile(`go_gc_gomemlimit_bytes [1-9]`).Match(metrics) {
+		t.Errorf("the runtime's limit is 0 (%v)", err)
+	}
+}

@@ -236,7 +236,7 @@ func (f *serveFlags) limitMemory(hasRuntimeLimit bool) {
 		}
 		f.opts.MemoryLimit = max(int(limit), server.LeastMemoryLimit(f.opts.OutboxLimit))
 	}
-	if !hasRuntimeLimit {
+	if !hasRuntimeLimit && f.opts.MemoryLimit > 0 {
 		debug.SetMemoryLimit(int64(f.opts.MemoryLimit))
 	}
 }
