@@ -193,13 +193,13 @@ linters:
         chat-has-no-display:
           list-mode: strict
           files: ["${base-path}/internal/chat/*.go", "!$test"]
-          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat/uplink$, github.com/charmbracelet/x/ansi$, golang.org/x/sys/unix$]
+          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat/uplink$, github.com/charmbracelet/x/ansi$]
           deny:
             - {pkg: parley, desc: "conversations and commands are the same for every display and every server"}
         displays-show-a-chat:
           list-mode: strict
           files: ["${base-path}/internal/chat/screen/**", "${base-path}/internal/chat/plain/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat$, parley/internal/chat/uplink$, parley/internal/explain$, parley/internal/rules$, charm.land/bubbletea/v2$, github.com/charmbracelet/colorprofile$, github.com/charmbracelet/x/ansi$, github.com/ergochat/readline$, golang.org/x/term$]
+          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat$, parley/internal/chat/uplink$, parley/internal/explain$, parley/internal/rules$, charm.land/bubbletea/v2$, github.com/charmbracelet/colorprofile$, github.com/charmbracelet/x/ansi$, github.com/ergochat/readline$, parley/internal/terminal$]
           deny:
             - {pkg: parley, desc: "a display knows neither a server nor the other display"}
             - {pkg: charm.land, desc: "lipgloss and bubbles would run tmux at the start of every subcommand (decision 36)"}

@@ -121,7 +121,7 @@ func TestChatPaste(t *testing.T) {
 	}
 	address, _ := serveChat(t, "--spam-block", "1h") // one refusal fails the test
 	alice, bot := joinChat(t, "alice", address), joinBot(t, address)
-	alice.press("\x1b[200~" + numbered("/line %d\r", 0, lines) + "\x1b[201~")
+	alice.press(pasteStart + numbered("/line %d\r", 0, lines) + pasteEnd)
 	alice.shows(fmt.Sprintf(`Send %d lines to everyone\?`, lines))
 	alice.press("\r")
 	for i := range lines {
@@ -207,13 +207,7 @@ func TestChatSignals(t *testing.T) {
 			c := joinChat(t, fmt.Sprintf("user%d%d", i, end), address, mode)
 			c.press("before")
 			c.shows("[›>] before")
-			c.program.Process.Signal(syscall.SIGTSTP)
-			c.await("a stopped program and a restored terminal", func() bool {
-				stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.program.Process.Pid))
-				return strings.Contains(string(stat), ") T ") && c.isNormal()
-			})
-			c.program.Process.Signal(syscall.SIGCONT)
-			c.await("raw mode", func() bool { return !c.isNormal() })
+			c.suspends()
 			c.press(" and after")
 			c.shows("[›>] before and after")
 			c.program.Process.Signal(end)

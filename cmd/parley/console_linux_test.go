@@ -7,7 +7,9 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/charmbracelet/x/vt"
@@ -95,7 +97,24 @@ func (c *console) isNormal() bool {
 	modes, err := unix.IoctlGetTermios(int(c.pty.Fd()), unix.TCGETS)
 	// Unlike terminals, the emulator hides the cursor for each of its two screens separately.
 	hidden := bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?25l")) > bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?25h"))
-	return err == nil && modes.Lflag&unix.ECHO != 0 && !c.screen.IsAltScreen() && !hidden
+	return err == nil && modes.Lflag&unix.ECHO != 0 && !c.screen.IsAltScreen() && !hidden && !c.marksPastes()
+}
+
+// marksPastes reports whether bracketed paste is on. It is a condition for await.
+func (c *console) marksPastes() bool {
+	return bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?2004h")) > bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?2004l"))
+}
+
+// suspends stops the program and continues it, as a shell does.
+func (c *console) suspends() {
+	c.t.Helper()
+	c.program.Process.Signal(syscall.SIGTSTP)
+	c.await("a stopped program and a restored terminal", func() bool {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.program.Process.Pid))
+		return strings.Contains(string(stat), ") T ") && c.isNormal()
+	})
+	c.program.Process.Signal(syscall.SIGCONT)
+	c.await("raw mode", c.marksPastes)
 }
 
 func (c *console) exits(code int) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/internal/menu"
+	"parley/internal/terminal"
 )
 
 func newMenu(w world) *cobra.Command {
@@ -41,8 +43,7 @@ number. The default server is the one on this machine.`,
 			} else if opts.TLS != nil {
 				opts.Address = defaultHost
 			}
-			opts.Discard = discardTyped(w.in)
-			return menu.Run(cmd.Context(), w.in, w.out, opts)
+			return runMenu(cmd.Context(), w, opts)
 		},
 	}
 	token.register(cmd.Flags())
@@ -51,6 +52,27 @@ number. The default server is the one on this machine.`,
 	cmd.Flags().BoolVar(&secure, "tls", false, "connect over TLS")
 	cmd.Flags().StringVar(&ca, "tls-ca", "", "trust only this PEM `file` or sha256:FINGERPRINT; implies --tls")
 	return cmd
+}
+
+// runMenu runs the menu behind a line editor, if the terminal can have one.
+func runMenu(ctx context.Context, w world, opts menu.Options) error {
+	keyboard := asTerminal(w.in)
+	if keyboard == nil || asTerminal(w.terminal(w.out)) == nil {
+		opts.Discard = discardTyped(w.in)
+		return menu.Run(ctx, w.in, w.out, opts)
+	}
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	editor, err := terminal.Edit(keyboard, w.out, interrupt)
+	if err != nil {
+		return err
+	}
+	defer editor.Close()
+	opts.Discard = editor.Discard
+	if err = menu.Run(ctx, editor, editor, opts); ctx.Err() != nil {
+		return exitError{code: exitInterrupted}
+	}
+	return err
 }
 
 // defaultHost is this machine. The port depends on TLS.

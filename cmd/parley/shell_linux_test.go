@@ -41,7 +41,7 @@ func newShell(t *testing.T) *shell {
 	bash := exec.CommandContext(t.Context(), "bash", "--norc", "--noprofile", "--noediting", "-i")
 	sh := &shell{t: t, bash: bash, keyboard: keyboard}
 	// In a terminal, Python prints each line at once. Here it needs the variable.
-	bash.Env = append(os.Environ(), "PS1=\x1e$?\x1e", "PS2=\x1e>\x1e", "PYTHONUNBUFFERED=1")
+	bash.Env = append(os.Environ(), "PS1=\x1e$?\x1e", "PS2=\x1e>\x1e", "PYTHONUNBUFFERED=1", "TERM=dumb")
 	bash.Stdin, bash.Stdout, bash.Stderr = stdin, sh, sh
 	bash.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // so that stop ends its commands too
 	if err := bash.Start(); err != nil {

@@ -2,15 +2,13 @@ package plain
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"strings"
 
 	"github.com/ergochat/readline"
-	"golang.org/x/term"
 
-	"parley/internal/chat"
+	"parley/internal/terminal"
 )
 
 const prompt = "> "
@@ -18,17 +16,17 @@ const prompt = "> "
 // editor reads lines from a terminal, and writes output above the prompt.
 type editor struct {
 	*readline.Instance
-	fd     int
-	normal *term.State
+	mode *terminal.Mode
 }
 
-func newEditor(in *os.File, out io.Writer, complete completer) (e *editor, err error) {
-	e = &editor{fd: int(in.Fd())}
-	if e.normal, err = term.GetState(e.fd); err != nil {
-		return nil, fmt.Errorf("read the terminal's settings: %w", err)
+// newEditor returns an editor that inserts the result of pasted for each paste.
+func newEditor(in *os.File, out io.Writer, complete completer, pasted func([]string) string) (e *editor, err error) {
+	e = new(editor)
+	if e.mode, err = terminal.MarkPastes(in, out); err != nil {
+		return nil, err
 	}
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
-		Prompt: prompt, Stdin: in, Stdout: out, Stderr: out, AutoComplete: complete,
+		Prompt: prompt, Stdin: terminal.NewKeys(in, pasted), Stdout: out, Stderr: out, AutoComplete: complete,
 		FuncFilterInputRune: func(r rune) (rune, bool) {
 			if r == readline.CharCtrlZ {
 				e.suspend(true)
@@ -36,26 +34,23 @@ func newEditor(in *os.File, out io.Writer, complete completer) (e *editor, err e
 			return r, r != readline.CharCtrlZ
 		},
 	})
+	if err != nil {
+		e.mode.Restore()
+	}
 	return e, err
 }
 
 // isEnd reports whether the input has ended in order: with Ctrl+D, Ctrl+C or its last line.
 func isEnd(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, readline.ErrInterrupt) }
 
-// close and suspend ignore errors: they mean that the terminal is gone, and the next read
-// reports that.
 func (e *editor) close() {
-	_ = e.Close()
-	_ = term.Restore(e.fd, e.normal)
+	_ = e.Close() // fails only if the terminal is gone
+	e.mode.Restore()
 }
 
 func (e *editor) suspend(typed bool) {
-	if editing, err := term.GetState(e.fd); err == nil {
-		_ = term.Restore(e.fd, e.normal)
-		chat.Suspend(typed)
-		_ = term.Restore(e.fd, editing)
-		e.Refresh()
-	}
+	e.mode.Suspend(typed)
+	e.Refresh()
 }
 
 // completer is [chat.Chat.Complete].

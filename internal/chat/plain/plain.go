@@ -17,6 +17,7 @@ import (
 	"parley/internal/chat"
 	"parley/internal/chat/uplink"
 	"parley/internal/explain"
+	"parley/internal/terminal"
 	"parley/proto"
 )
 
@@ -47,6 +48,7 @@ type display struct {
 	opts   Options
 	editor *editor     // nil without a terminal
 	typed  chan func() // from the goroutine that reads the input
+	pastes pastes
 	wire   *explain.Conversation
 	raw    bool
 	unsent bool
@@ -66,11 +68,11 @@ func Run(ctx context.Context, opts Options) (err error) {
 	defer cancel()
 	next, restore, suspended := scanner(opts.In), func() {}, make(chan os.Signal, 1)
 	if opts.Terminal != nil {
-		if d.editor, err = newEditor(opts.Terminal, opts.Out, d.completer(ctx)); err != nil {
+		if d.editor, err = newEditor(opts.Terminal, opts.Out, d.completer(ctx), d.pastes.insert); err != nil {
 			return err
 		}
 		next, restore, d.opts.Out = d.editor.ReadLine, d.editor.close, d.editor
-		chat.NotifySuspend(suspended)
+		terminal.NotifySuspend(suspended)
 		defer signal.Stop(suspended)
 	}
 	linked.Go(func() {
@@ -153,7 +155,7 @@ func (d *display) completer(ctx context.Context) completer {
 }
 
 func (d *display) enter(line string) {
-	if err := d.Enter(line); err != nil {
+	if err := d.submit(line); err != nil {
 		d.println("! " + chat.Clean(err.Error()))
 		if d.opts.Script { // after "/mgs bob", the next line would go to everyone
 			d.err = cmp.Or(d.err, ErrUnsent)

@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"parley/internal/chat"
+	"parley/internal/terminal"
 )
 
 // A paste beyond one of these limits needs the user's consent.
@@ -107,9 +108,9 @@ func (m *model) enter(line string) (ok bool) {
 func (m *model) submit() {
 	t := m.tab()
 	line, top := t.input.text(), t.top
-	switch lines := splitLines(line); {
+	switch lines := terminal.Lines(line); {
 	case len(lines) > 1 && !chat.IsCommand(line):
-		m.sendLines(splitLines(strings.TrimPrefix(line, "/")))
+		m.sendLines(terminal.Lines(strings.TrimPrefix(line, "/")))
 	case m.enter(strings.Join(lines, " ")):
 		t.remember(line)
 		t.input.set("")
@@ -143,15 +144,9 @@ func (t *tab) remember(line string) {
 	}
 }
 
-// splitLines returns the lines of a text without the blank ones, which no server accepts.
-func splitLines(text string) []string {
-	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
-	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
-}
-
 // paste inserts a short text, and asks about a long one. Neither leaves without Enter.
 func (m *model) paste(text string) {
-	lines := splitLines(text)
+	lines := terminal.Lines(text)
 	if m.mode == choosing {
 		m.palette.query.insert(strings.Join(lines, " "))
 		return
@@ -164,7 +159,7 @@ func (m *model) paste(text string) {
 	case chat.IsCommand(input.text()): // after "/msg bob ", it must not go to everyone
 		m.notice = m.bad.of("too long for a command; open the conversation, then paste")
 	case len(lines) > 0:
-		m.mode, m.pasted = confirming, splitLines(input.left+text+input.right)
+		m.mode, m.pasted = confirming, terminal.Lines(input.left+text+input.right)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"parley/internal/chat"
 	"parley/internal/chat/uplink"
+	"parley/internal/terminal"
 )
 
 const (
@@ -58,7 +59,7 @@ func Run(ctx context.Context, opts Options) error {
 		m.Uplink.Run(running)
 	})
 	suspended := make(chan os.Signal, 1)
-	chat.NotifySuspend(suspended)
+	terminal.NotifySuspend(suspended)
 	defer signal.Stop(suspended)
 	helpers.Go(func() { relay(m.Uplink.Events(), suspended, program.Send) })
 	if _, err := program.Run(); err != nil {
@@ -102,7 +103,7 @@ func relay(events <-chan uplink.Event, suspended <-chan os.Signal, send func(tea
 type suspension struct{ typed bool }
 
 func (s suspension) Run() error {
-	chat.Suspend(s.typed)
+	terminal.Suspend(s.typed)
 	return nil
 }
 

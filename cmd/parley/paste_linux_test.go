@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"syscall"
+	"testing"
+
+	"parley/client"
+)
+
+const (
+	pasteStart = "\x1b[200~"
+	pasteEnd   = "\x1b[201~"
+)
+
+func hears(t *testing.T, bot *client.Client, want ...client.Message) {
+	t.Helper()
+	limited, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	for _, w := range want {
+		if m, err := bot.Next(limited); m.Text != w.Text || m.Private != w.Private {
+			t.Fatalf("got %+v, want %+v: %v", m, w, err)
+		}
+	}
+}
+
+func TestMenuPaste(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), newConsole(t, "", "menu", address)
+	c.shows("Your choice:")
+	c.await("bracketed paste", c.marksPastes)
+	c.press("\x1b1\r4\r" + pasteStart + "one\r9\r\x03threee\r" + pasteEnd + "\x7f")
+	c.shows(`Your message to all: one 9 three\s`)
+	c.press("\r")
+	hears(t, bot, client.Message{Text: "one 9 three"})
+	c.shows("Recipients: 1")
+
+	c.press("4\rwithout marks\r9\r9")
+	c.shows(`(?s)several lines arrived.*Your choice:\s*$`)
+	c.press("7\r")
+	c.shows("Users: 2")
+}
+
+func TestMenuRestoresTerminal(t *testing.T) {
+	t.Parallel()
+	for keys, code := range map[string]int{"9\r": exitOK, "\x04": exitOK, "\x03": exitInterrupted, "": exitInterrupted} {
+		c := newConsole(t, "", "menu")
+		c.shows("Your choice:")
+		c.suspends()
+		if c.press(keys); keys == "" {
+			c.program.Process.Signal(syscall.SIGTERM)
+		}
+		c.exits(code)
+	}
+}
+
+func TestChatPlainPaste(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address, "--plain")
+	c.shows(`\n>`)
+	c.press("/msg bot " + pasteStart + "for\ryou\r" + pasteEnd + "\r")
+	hears(t, bot, client.Message{Text: "for you", Private: true})
+	c.shows(`\n>\s*$`)
+	c.press(pasteStart + "/close\r/quit\r" + pasteEnd)
+	c.shows(`> \[paste 2: 2 lines\]`)
+	c.await("bracketed paste", c.marksPastes)
+	c.press("\r")
+	hears(t, bot, client.Message{Text: "/close"}, client.Message{Text: "/quit"})
+}

@@ -1,0 +1,52 @@
+package plain
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"parley/internal/chat"
+	"parley/internal/terminal"
+)
+
+// longestInserted limits the bytes of a paste in the editor, which copies its line for each one.
+const longestInserted = 2000
+
+// pastes are the texts for which the editor has only a label.
+type pastes struct {
+	mu    sync.Mutex // guards pairs
+	pairs []string   // label, text, label, text
+}
+
+// insert returns one short line itself, and a label for more.
+func (p *pastes) insert(lines []string) string {
+	if text := terminal.OneLine(lines); len(lines) <= 1 && len(text) <= longestInserted {
+		return text
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	label := fmt.Sprintf("[paste %d: %s]", len(p.pairs)/2+1, chat.Count(len(lines), "line"))
+	p.pairs = append(p.pairs, label, strings.Join(lines, "\n"))
+	return label
+}
+
+func (p *pastes) expand(line string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return strings.NewReplacer(p.pairs...).Replace(line)
+}
+
+// submit is [chat.Chat.Enter] for a line that may have labels. Their text is never a command.
+func (d *display) submit(line string) error {
+	switch text := d.pastes.expand(line); {
+	case text == line:
+		return d.Enter(line)
+	case chat.IsCommand(line): // after "/msg bob ", no line may go to everyone
+		return d.Enter(terminal.OneLine(terminal.Lines(text)))
+	case d.Paste != nil:
+		return errors.New("another paste is still leaving; try again later")
+	}
+	d.SendPaste(terminal.Lines(d.pastes.expand(strings.TrimPrefix(line, "/"))))
+	return nil
+}

@@ -1,0 +1,111 @@
+// Package terminal reads keys and lines from a terminal, and never takes a paste for keys.
+package terminal
+
+import (
+	"bufio"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/charmbracelet/x/ansi"
+)
+
+const (
+	ctrlC  = "\x03"
+	ctrlU  = "\x15"
+	ctrlZ  = "\x1a"
+	escape = "\x1b"
+
+	longestKey = 32 // bytes of a control sequence
+)
+
+// Keys is the input of a terminal in raw mode that marks pastes (bracketed paste).
+type Keys struct {
+	in     *bufio.Reader
+	insert func(lines []string) string
+	unread strings.Reader
+}
+
+// NewKeys returns the keys of in, with the result of insert in the place of each paste. insert
+// gets the lines that are not blank, without control characters except TAB.
+func NewKeys(in io.Reader, insert func(lines []string) string) *Keys {
+	return &Keys{in: bufio.NewReader(in), insert: insert}
+}
+
+// OneLine joins pasted lines for an editor, which would take a TAB for a key.
+func OneLine(lines []string) string { return strings.ReplaceAll(strings.Join(lines, " "), "\t", " ") }
+
+// Read waits for a key or for the end of a paste, however long that stalls.
+func (k *Keys) Read(b []byte) (int, error) { return refill(&k.unread, k.next, b) }
+
+// refill reads from unread. If that is empty, it gets the next text first.
+func refill(unread *strings.Reader, next func() (string, error), b []byte) (int, error) {
+	for unread.Len() == 0 {
+		text, err := next()
+		if err != nil {
+			return 0, err
+		}
+		unread.Reset(text)
+	}
+	return unread.Read(b)
+}
+
+// next returns a key, or the text for a paste.
+func (k *Keys) next() (string, error) {
+	if key, err := k.key(); key != ansi.BracketedPasteStart {
+		return key, err
+	}
+	var paste strings.Builder
+	for {
+		switch key, err := k.key(); {
+		case err != nil, key == ctrlC && k.in.Buffered() == 0: // the way out if the end never comes
+			return key, err
+		case key == ansi.BracketedPasteEnd:
+			return k.insert(Lines(paste.String())), nil
+		case strings.ContainsAny(key, "\t\r\n") || !strings.ContainsFunc(key, unicode.IsControl):
+			paste.WriteString(key)
+		}
+	}
+}
+
+// key returns a character or a control sequence.
+func (k *Keys) key() (string, error) {
+	r, _, err := k.in.ReadRune()
+	switch {
+	case string(r) == escape:
+		return k.sequence(), nil
+	case r == utf8.RuneError: // an editor would wait for the rest of it
+		return "?", nil
+	}
+	return string(r), err
+}
+
+// sequence returns the control sequence that ESC has begun. It returns nothing for an incomplete
+// one, such as the key Esc, because an editor would swallow the keys after it.
+func (k *Keys) sequence() string {
+	for key := escape; len(key) < longestKey; {
+		next, err := k.in.Peek(1) // the next read fails too
+		if err != nil {
+			break
+		}
+		b := next[0]
+		more := key == escape && (b == '[' || b == 'O') || key != escape && '0' <= b && b <= '?'
+		last := b == '~' || b < utf8.RuneSelf && unicode.IsLetter(rune(b))
+		if !more && !last {
+			break
+		}
+		_, _ = k.in.Discard(1) // it is buffered
+		if key += string(b); !more {
+			return key
+		}
+	}
+	return ""
+}
+
+// Lines returns the lines of a text without the blank ones, which no server accepts.
+func Lines(text string) []string {
+	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+}

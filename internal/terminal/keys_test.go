@@ -1,0 +1,30 @@
+package terminal_test
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"parley/internal/terminal"
+)
+
+// The input stalls after each byte, also within the marks.
+func TestKeys(t *testing.T) {
+	marks := strings.NewReplacer("<", "\x1b[200~", ">", "\x1b[201~")
+	for typed, want := range map[string]string{
+		"4\r<one\r9\r\n \r日\t本\r>\r":   "4\r" + `["one" "9" "日\t本"]` + "\r",
+		"<a\x04\x1b[A\u009b\x7f\x1b>b": `["a"]b`,
+		"<a\r9\r":                      "",
+		"<no end\x03":                  "\x03",
+		"\x1b[1;3D\x1bOP\x1bb\xff":     "\x1b[1;3D\x1bOP\x1bb?",
+		"\x1b9\x1b[\r":                 "9\r",
+	} {
+		in := iotest.OneByteReader(strings.NewReader(marks.Replace(typed)))
+		got, err := io.ReadAll(terminal.NewKeys(in, func(lines []string) string { return fmt.Sprintf("%q", lines) }))
+		if string(got) != want || err != nil {
+			t.Errorf("%q: got %q, %v; want %q", typed, got, err, want)
+		}
+	}
+}
