@@ -100,11 +100,14 @@ func (f *loadFlags) run(cmd *cobra.Command, w world) error {
 	for _, warning := range f.opts.Warnings() {
 		fmt.Fprintf(w.err, "parley: note: %s\n", warning)
 	}
-	f.opts.Progress = w.terminal(w.err)
+	f.opts.Progress, f.opts.Plain = w.err, w.terminal(w.err) == nil
 	if err := f.forms.begin(new(load.Report)); err != nil {
 		return err
 	}
 	rep, err := load.Run(cmd.Context(), f.opts)
+	if errors.Is(err, load.ErrInterrupted) { // run prints no error after a signal
+		fmt.Fprintf(w.err, "%s%v\n", errorPrefix, err)
+	}
 	if err != nil {
 		return loadError(err)
 	}

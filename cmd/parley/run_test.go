@@ -1,13 +1,16 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"io"
 	"net"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -55,4 +58,49 @@ func TestSilentNode(t *testing.T) {
 	if !strings.Contains(out.String(), "no answer") {
 		t.Errorf("the table does not show it:\n%s", &out)
 	}
+}
+
+// misbehave starts a server that calls answer for each line, and hangs up if that returns nothing.
+func misbehave(t *testing.T, answer func(line string) string) (address string) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			for lines, n := bufio.NewScanner(conn), 1; n > 0 && lines.Scan(); {
+				n, _ = io.WriteString(conn, answer(lines.Text()))
+			}
+			conn.Close()
+		}
+	}()
+	return l.Addr().String()
+}
+
+// runs runs a command, and compares its exit code and all its output with a pattern.
+func runs(ctx context.Context, t *testing.T, input string, code int, pattern string, args ...string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	var out bytes.Buffer
+	got := run(ctx, args, world{in: strings.NewReader(input), out: &out, err: &out})
+	if got != code || !regexp.MustCompile(pattern).Match(out.Bytes()) {
+		t.Errorf("want exit code %d and %q, got %d:\n%.2000s", code, pattern, got, &out)
+	}
+}
+
+func TestInterruptedLoadSaysWhatItKnows(t *testing.T) {
+	t.Parallel()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	asked := 0
+	address := misbehave(t, func(string) string {
+		if asked++; asked == 2 {
+			interrupt()
+		}
+		return "nonsense\n"
+	})
+	runs(ctx, t, "", exitInterrupted, `interrupted.*1 × .*"nonsense"`, "load", address, "--scenario", "connect", "--senders", "1")
 }

@@ -61,6 +61,9 @@ func (r *run) attend(ctx context.Context, c *client) {
 		if ctx.Err() == nil {
 			r.fail(c, err)
 		}
+		if r.entered.Load() == 0 && r.failed() >= min(enough, r.opts.Clients) {
+			r.stop(errFailing)
+		}
 		return
 	}
 	if c.role == deaf {

@@ -24,7 +24,8 @@ type client struct {
 	messages *flow // nil if it sends none
 	requests *flow // nil if it sends none
 
-	listening bool // it has a listener; read when all writers have ended
+	listening bool  // it has a listener; read when all writers have ended
+	unsent    error // of the first write that has failed
 
 	// The listener's.
 	ledger  ledger
@@ -149,10 +150,14 @@ func isMessage(line []byte) bool {
 	return bytes.HasPrefix(line, []byte("msg ")) || bytes.HasPrefix(line, []byte("privmsg "))
 }
 
-// write sends all of b. Only one goroutine may write at a time.
+// write sends all of b. Only one goroutine may write at a time. After a failure it sends
+// nothing, because half a line may have left.
 func (c *client) write(b []byte) error {
-	_, err := c.nc.Write(b)
-	return err
+	if c.unsent == nil {
+		_ = c.nc.SetWriteDeadline(time.Now().Add(c.run.opts.Timeout)) // if this fails, so does Write
+		_, c.unsent = c.nc.Write(b)
+	}
+	return c.unsent
 }
 
 // fence sends a request whose answer follows the answers to all earlier lines.

@@ -2,6 +2,7 @@ package load
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"net"
 	"strings"
@@ -388,5 +389,40 @@ func TestNoServer(t *testing.T) {
 	ln.Close()
 	if _, err := Run(t.Context(), small(Idle, ln.Addr().String())); err == nil || !strings.Contains(err.Error(), "cannot connect to 127.0.0.1") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// A class does not wait for its end if nobody gets in.
+func TestClassGivesUp(t *testing.T) {
+	r := relay(t, start(t, nil))
+	r.does(func(_ int, _ string, out func(string)) { out("nonsense\n") })
+	o := small(Class, r.address())
+	o.Duration = time.Hour
+	ctx, cancel := context.WithTimeout(t.Context(), o.Timeout)
+	defer cancel()
+	if _, err := Run(ctx, o); err == nil || ctx.Err() != nil {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestServerThatStopsReading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := listener()
+		c.nc, _ = net.Pipe()
+		c.run.opts.Timeout = time.Minute
+		if err := c.write([]byte("help\n")); err == nil {
+			t.Error("nobody has read it")
+		}
+	})
+}
+
+// The number of a line comes from the server, so it must not decide how long a loop runs.
+func TestInventedNumber(t *testing.T) {
+	c, _ := listener()
+	f := c.run.senders[0].messages
+	f.awaitReceivers()
+	f.receivedBy(0, 1<<23, &c.run.receivers)
+	if n := f.received.Load(); n > 0 {
+		t.Errorf("%d lines count as received, but none was sent", n)
 	}
 }

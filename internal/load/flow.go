@@ -100,7 +100,8 @@ func (f *flow) nudge() {
 
 // receivedBy notes that one more client has advanced from line before to line after.
 func (f *flow) receivedBy(before, after int64, receivers *atomic.Int64) {
-	for e := before >> f.shift; e < after>>f.shift; e++ {
+	// The server can invent any number.
+	for e := before >> f.shift; e < after>>f.shift && e < f.sent.Load()>>f.shift; e++ {
 		if f.epochs[e&7].Add(1) >= receivers.Load() {
 			f.epochs[e&7].Store(0)
 			f.receivedUpTo((e + 1) << f.shift)

@@ -19,6 +19,9 @@ import (
 	"time"
 )
 
+// ErrInterrupted means that the context of [Run] has ended before there was anything to measure.
+var ErrInterrupted = errors.New("interrupted before any client had logged in")
+
 // The causes that end a run.
 var (
 	errTimeUp  = errors.New("time is up")
@@ -256,10 +259,13 @@ func (r *run) disconnected() {
 
 // nobody returns the error for a run in which no client logged in.
 func (r *run) nobody(ctx context.Context) error {
-	if ctx.Err() != nil {
-		return errors.New("interrupted before any client had logged in")
+	switch {
+	case ctx.Err() == nil:
+		return fmt.Errorf("none of %d clients could log in: %s", r.opts.Clients, r.failureList())
+	case r.failed() > 0:
+		return fmt.Errorf("%w: %s", ErrInterrupted, r.failureList())
 	}
-	return fmt.Errorf("none of %d clients could log in: %s", r.opts.Clients, r.failureList())
+	return ErrInterrupted
 }
 
 func (r *run) closeAll() {

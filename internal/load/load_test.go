@@ -7,7 +7,9 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/server"
@@ -320,4 +322,19 @@ func (c *client) takeBlock(block [][]byte) {
 		c.take(line, 100)
 	}
 	c.batch.flush(100, c.run.slotWidth)
+}
+
+func TestProgressInAPipe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, _ := listener()
+		shown := make(chan struct{})
+		pipe := &watcher{text: "0 of 300 logged in", seen: sync.OnceFunc(func() { close(shown) })}
+		c.run.opts.Progress, c.run.opts.Plain = pipe, true
+		bar := c.run.showProgress()
+		<-shown
+		bar.stop()
+		if got := pipe.all.String(); strings.Contains(got, clearLine) || !strings.HasSuffix(got, "\n") {
+			t.Errorf("got %q", got)
+		}
+	})
 }

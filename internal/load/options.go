@@ -42,7 +42,8 @@ type Options struct {
 	Drop int           // class: percentage of clients that vanish without closing
 	Deaf int           // class: percentage of clients that never read
 
-	Progress io.Writer // a terminal that shows the progress; nil shows nothing
+	Progress io.Writer // shows the progress; may be nil
+	Plain    bool      // Progress is not a terminal, and gets a line every 10 s
 }
 
 // Defaults returns the default options of a scenario.

@@ -9,7 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// progress shows the state of a run on a terminal.
+// progress shows the state of a run.
 type progress struct {
 	to    io.Writer
 	quit  chan struct{}
@@ -37,15 +37,19 @@ func (p *progress) stop() {
 
 // show draws until the run ends, and then clears the line.
 func (p *progress) show(r *run, began time.Time) {
-	tick := time.NewTicker(200 * time.Millisecond)
+	period, before, after := 200*time.Millisecond, clearLine, ""
+	if r.opts.Plain {
+		period, before, after = 10*time.Second, "", "\n"
+	}
+	tick := time.NewTicker(period)
 	defer tick.Stop()
 	for {
 		select {
 		case <-p.quit:
-			_, _ = io.WriteString(p.to, clearLine) // nobody sees the progress if the terminal fails
+			_, _ = io.WriteString(p.to, before) // nobody sees the progress if the terminal fails
 			return
 		case <-tick.C:
-			_, _ = io.WriteString(p.to, clearLine+r.progressLine(time.Since(began)))
+			_, _ = io.WriteString(p.to, before+r.progressLine(time.Since(began))+after)
 		}
 	}
 }
