@@ -234,6 +234,9 @@ func TestChatPlain(t *testing.T) {
 	reader.press("/quit\r")
 	reader.exits(exitOK)
 	dumb.exits(exitOK)
+	if reader.wrote(`\x1b\[6n`) {
+		t.Error("it asked for the cursor, but not all terminals answer")
+	}
 	if bell, up, escape := reader.wrote(`psst\a`), reader.wrote(`\x1b\[[\d;]*[AFH]`), dumb.wrote(`\x1b`); !bell || up || escape {
 		t.Errorf("bell: %v, cursor moved up: %v, ESC on a dumb terminal: %v", bell, up, escape)
 	}

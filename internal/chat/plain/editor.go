@@ -5,7 +5,9 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/ergochat/readline"
 
 	"parley/internal/terminal"
@@ -25,8 +27,9 @@ func newEditor(in *os.File, out io.Writer, complete completer, pasted func([]str
 	if e.mode, err = terminal.MarkPastes(in, out); err != nil {
 		return nil, err
 	}
+	screen := &leftEdge{in: terminal.NewKeys(in, pasted), out: out}
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
-		Prompt: prompt, Stdin: terminal.NewKeys(in, pasted), Stdout: out, Stderr: out, AutoComplete: complete,
+		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete,
 		FuncFilterInputRune: func(r rune) (rune, bool) {
 			if r == readline.CharCtrlZ {
 				e.suspend(true)
@@ -38,6 +41,29 @@ func newEditor(in *os.File, out io.Writer, complete completer, pasted func([]str
 		e.mode.Restore()
 	}
 	return e, err
+}
+
+// leftEdge answers when readline asks for the cursor: each prompt begins a line. If a terminal
+// did not answer, readline would wait without limit, print nothing, and ignore Ctrl+C.
+type leftEdge struct {
+	in    io.Reader
+	out   io.Writer
+	asked atomic.Bool
+}
+
+func (l *leftEdge) Write(b []byte) (int, error) {
+	if string(b) != ansi.RequestCursorPositionReport {
+		return l.out.Write(b)
+	}
+	l.asked.Store(true)
+	return len(b), nil
+}
+
+func (l *leftEdge) Read(b []byte) (int, error) {
+	if l.asked.Swap(false) {
+		return copy(b, ansi.CursorPositionReport(1, 1)), nil
+	}
+	return l.in.Read(b)
 }
 
 // isEnd reports whether the input has ended in order: with Ctrl+D, Ctrl+C or its last line.

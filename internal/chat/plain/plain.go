@@ -38,21 +38,23 @@ type Options struct {
 	Terminal *os.File
 
 	// Script means that nobody types. Each line then waits for the answer to the previous
-	// one, and Run fails if the first connection or its login fails.
+	// one, and Run fails if the first connection or its login fails. It also fails if a
+	// reconnect does, once a line has waited for Uplink.Timeout.
 	Script bool
 }
 
 // display is owned by the goroutine of Run.
 type display struct {
 	*chat.Chat
-	opts   Options
-	editor *editor     // nil without a terminal
-	typed  chan func() // from the goroutine that reads the input
-	pastes pastes
-	wire   *explain.Conversation
-	raw    bool
-	unsent bool
-	err    error // ends Run
+	opts    Options
+	editor  *editor     // nil without a terminal
+	typed   chan func() // from the goroutine that reads the input
+	pastes  pastes
+	wire    *explain.Conversation
+	raw     bool
+	entered time.Time // of the latest line
+	unsent  bool
+	err     error // ends Run
 }
 
 // Run chats until the user quits, the input ends or ctx ends. A read of opts.In may outlive
@@ -155,6 +157,7 @@ func (d *display) completer(ctx context.Context) completer {
 }
 
 func (d *display) enter(line string) {
+	d.entered = time.Now()
 	if err := d.submit(line); err != nil {
 		d.println("! " + chat.Clean(err.Error()))
 		if d.opts.Script { // after "/mgs bob", the next line would go to everyone
@@ -171,6 +174,10 @@ func (d *display) handle(event uplink.Event) {
 	case uplink.Status:
 		if d.opts.Script && e.Fatal() != nil {
 			d.err = e.Fatal()
+			return
+		}
+		if d.opts.Script && e.State == uplink.Waiting && d.Busy() && time.Since(d.entered) > d.opts.Uplink.Timeout {
+			d.err = fmt.Errorf("%w: %w; --timeout sets how long a line waits for a reconnect", ErrUnsent, e.Err)
 			return
 		}
 		if e.State == uplink.Connecting {
