@@ -48,7 +48,7 @@ commands. The exit code is 1 if there is a problem.`,
 				opts.Name, opts.Host, opts.Port = splitTarget(append(args, "")[0])
 				findings = doctor.Examine(cmd.Context(), opts)
 			}
-			if err != nil {
+			if err := cmp.Or(err, cmd.Context().Err()); err != nil { // an interrupted step looks like a problem
 				return err
 			}
 			if !all.onStdout() {

@@ -3,6 +3,7 @@ package doctor
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -91,7 +92,7 @@ func (x *examination) reach(ctx context.Context, addrs []netip.Addr) (reached ne
 			_ = conn.Close()
 			x.fine("%s accepts connections, after %.1f ms", address, float64(time.Since(begin).Microseconds())/1000)
 			if !reached.IsValid() {
-				reached = netip.MustParseAddrPort(address)
+				reached = netip.AddrPortFrom(ip.Unmap(), conn.RemoteAddr().(*net.TCPAddr).AddrPort().Port())
 			}
 			continue
 		}
@@ -123,7 +124,8 @@ func (x *examination) dial(ctx context.Context, address string) (net.Conn, error
 // maxAnswer is how much of an answer is examined.
 const maxAnswer = 1000
 
-// ask sends a line and returns the beginning of the answer, up to a newline.
+// ask sends a line and returns the beginning of the answer, up to a newline. It skips
+// messages of others (P-40).
 func (x *examination) ask(ctx context.Context, to netip.AddrPort, line string) (string, error) {
 	conn, err := x.dial(ctx, to.String())
 	if err != nil {
@@ -131,14 +133,19 @@ func (x *examination) ask(ctx context.Context, to netip.AddrPort, line string) (
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(x.opts.Timeout))
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	if _, err := io.WriteString(conn, line); err != nil {
 		return "", err
 	}
-	answer, err := bufio.NewReader(io.LimitReader(conn, maxAnswer)).ReadString('\n')
-	if answer != "" {
-		err = nil
+	for in := bufio.NewReaderSize(conn, proto.MaxServerLine); ; {
+		answer, err := in.ReadSlice('\n')
+		if len(answer) == 0 {
+			return "", err
+		}
+		if l, wrong := proto.ParseServerLine(bytes.TrimSpace(answer)); wrong != nil || !l.IsMessage() {
+			return string(answer[:min(len(answer), maxAnswer)]), nil
+		}
 	}
-	return answer, err
 }
 
 // exclusions has advice for the lines with which a server refuses a whole connection.

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/prometheus/procfs"
+
+	"parley/proto"
 )
 
 // listening is the state LISTEN in /proc/net/tcp.
@@ -30,7 +32,7 @@ func listener(at netip.AddrPort) string {
 		files, _ := p.FileDescriptorTargets() // those of other users stay hidden
 		if slices.ContainsFunc(files, func(file string) bool { return slices.Contains(sockets, file) }) {
 			name, _ := p.Comm()
-			return fmt.Sprintf("%s, process %d", name, p.PID)
+			return fmt.Sprintf("%s, process %d", proto.Visible(name), p.PID)
 		}
 	}
 	return ""
