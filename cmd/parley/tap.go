@@ -171,7 +171,7 @@ func (f *tapFlags) serve(ctx context.Context, w world, watch watchFunc) error {
 		},
 		Watch: watch,
 		Failed: func(number int, err error) {
-			fmt.Fprintf(w.err, "#%d is closed, because the server cannot be reached: %v\n", number, err)
+			fmt.Fprintf(w.err, "#%d is closed, because the server cannot be reached: %s\n", number, proto.Visible(err.Error())) // may quote a certificate
 		},
 	}
 	if err := proxy.Run(ctx); err != nil {

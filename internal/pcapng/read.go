@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"sort"
 	"time"
 
 	"github.com/gopacket/gopacket"
@@ -143,13 +144,8 @@ func (s *stream) ReassembledSG(sg reassembly.ScatterGather, ac reassembly.Assemb
 	b := sg.Fetch(length)
 	for begin := 0; begin < length; {
 		info := sg.CaptureInfo(begin)
-		next := begin + 1
-		if sg.CaptureInfo(length - 1).Timestamp.Equal(info.Timestamp) { // nearly always
-			next = length
-		}
-		for next < length && sg.CaptureInfo(next).Timestamp.Equal(info.Timestamp) {
-			next++
-		}
+		// Each CaptureInfo walks through all segments that have waited, so we must not ask for each byte.
+		next := begin + sort.Search(length-begin, func(n int) bool { return !sg.CaptureInfo(begin + n).Timestamp.Equal(info.Timestamp) })
 		s.to.Send(info.Timestamp, from, b[begin:next])
 		begin = next
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"parley/internal/explain"
@@ -34,22 +35,30 @@ type Printer struct {
 	show  Show
 	lines chan string
 	done  chan struct{}
+	bytes atomic.Int64 // in lines
 
 	mu      sync.Mutex // guards the fields below
 	dropped int
 	last    time.Time // of the latest line, whichever connection it was on
 }
 
-// printAhead is the number of lines that may wait for the output.
-const printAhead = 10_000
+// Limits of the lines that wait for the output.
+const (
+	linesAhead = 10_000
+	bytesAhead = 4 << 20
+)
 
 // NewPrinter returns a Printer for out. Call [Printer.Close] at the end.
 func NewPrinter(out io.Writer, show Show) *Printer {
-	p := &Printer{show: show, lines: make(chan string, printAhead), done: make(chan struct{})}
+	p := &Printer{show: show, lines: make(chan string, linesAhead), done: make(chan struct{})}
+	if show.All {
+		p.lines = make(chan string) // a capture can wait
+	}
 	go func() {
 		defer close(p.done)
 		for line := range p.lines {
 			_, _ = io.WriteString(out, p.gap()+line) // without an output there is nothing to do
+			p.bytes.Add(-int64(len(line)))
 		}
 		_, _ = io.WriteString(out, p.gap())
 	}()
@@ -86,7 +95,7 @@ func (p *Printer) gap() string {
 
 // isFull counts a line as left out if the output is too slow, so that nobody writes it.
 func (p *Printer) isFull() bool {
-	full := !p.show.All && len(p.lines) == cap(p.lines)
+	full := !p.show.All && (len(p.lines) == cap(p.lines) || p.bytes.Load() > bytesAhead)
 	if full {
 		p.mu.Lock()
 		p.dropped++
@@ -96,6 +105,7 @@ func (p *Printer) isFull() bool {
 }
 
 func (p *Printer) put(line string) {
+	p.bytes.Add(int64(len(line)))
 	if p.show.All {
 		p.lines <- line
 		return
@@ -103,6 +113,7 @@ func (p *Printer) put(line string) {
 	select {
 	case p.lines <- line:
 	default:
+		p.bytes.Add(-int64(len(line)))
 		p.mu.Lock()
 		p.dropped++
 		p.mu.Unlock()
@@ -255,8 +266,8 @@ func asJSON(number int, e explain.Event) string {
 		Pending    int       `json:"pending"`
 		Findings   []finding `json:"findings"`
 	}{
-		number, e.At, e.From.String(), proto.Visible(e.Line), e.Lost, e.Cuts, means, about, e.Answers,
-		float64(e.Took.Microseconds()) / 1000, e.State.Name, e.State.Sync, e.State.Pending, findings,
+		number, e.At, e.From.String(), proto.Visible(e.Line), e.Lost, e.Cuts, proto.Visible(means), about, proto.Visible(e.Answers),
+		float64(e.Took.Microseconds()) / 1000, proto.Visible(e.State.Name), e.State.Sync, e.State.Pending, findings,
 	})
 	return string(line) + "\n"
 }

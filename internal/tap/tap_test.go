@@ -245,3 +245,30 @@ func (s *slow) Write(b []byte) (int, error) {
 	time.Sleep(time.Millisecond) //nolint:forbidigo // in a bubble
 	return s.text.Write(b)
 }
+
+func TestSlowOutputOfLongLines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		out := new(slow)
+		p := tap.NewPrinter(out, tap.Show{Raw: true})
+		c := p.Watch(1, time.Now(), pcapng.Route{})
+		for range 100 {
+			c.Send(time.Now(), proto.Server, []byte(strings.Repeat("\xff", 16<<10)+"\n"))
+		}
+		p.Close(time.Minute)
+		if n := out.text.Len(); n > 5<<20 {
+			t.Errorf("%d bytes have waited for the output", n)
+		}
+	})
+}
+
+func TestJSONIsSafeForTerminals(t *testing.T) {
+	var out bytes.Buffer
+	p := tap.NewPrinter(&out, tap.Show{JSON: true})
+	c := p.Watch(1, time.Now(), pcapng.Route{})
+	c.Send(time.Now(), proto.Client, []byte("login \u009b2J\n"))
+	c.Send(time.Now(), proto.Server, []byte("loginok\n"))
+	p.Close(time.Minute)
+	if strings.Contains(out.String(), "\u009b") {
+		t.Errorf("got %q", &out)
+	}
+}

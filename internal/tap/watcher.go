@@ -34,6 +34,9 @@ type event struct {
 	reset bool
 }
 
+// size returns the bytes of memory that the event needs.
+func (e event) size() int { return 80 + len(e.bytes) }
+
 func newWatcher(to pcapng.Conversation, turn *sync.Mutex) *watcher {
 	w := &watcher{to: to, turn: turn, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go w.run()
@@ -58,13 +61,15 @@ func (w *watcher) end(from proto.Side, reset bool) {
 
 func (w *watcher) add(e event) {
 	w.mu.Lock()
-	if last := len(w.queue) - 1; e.lost > 0 && last >= 0 && w.queue[last].lost > 0 && w.queue[last].from == e.from {
-		w.queue[last].lost += e.lost
-	} else {
-		w.queue = append(w.queue, e)
+	defer w.mu.Unlock()
+	for i := len(w.queue) - 1; e.lost > 0 && i >= 0 && w.queue[i].lost > 0; i-- { // one for each side
+		if w.queue[i].from == e.from {
+			w.queue[i].lost += e.lost
+			return
+		}
 	}
-	w.bytes += len(e.bytes)
-	w.mu.Unlock()
+	w.queue = append(w.queue, e)
+	w.bytes += e.size()
 	w.signal()
 }
 
@@ -96,7 +101,7 @@ func (w *watcher) run() {
 			w.report(e)
 			w.turn.Unlock()
 			w.mu.Lock()
-			w.bytes -= len(e.bytes)
+			w.bytes -= e.size()
 			w.mu.Unlock()
 		}
 		if closed {
