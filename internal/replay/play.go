@@ -1,11 +1,13 @@
 package replay
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"time"
@@ -18,7 +20,7 @@ type Options struct {
 	Side    proto.Side // the side to play
 	Connect func(ctx context.Context) (net.Conn, error)
 	Speed   float64       // 1 is that of the recording; 0 is without pauses
-	Timeout time.Duration // to wait for a line
+	Timeout time.Duration // to wait for a line, or to send a segment
 	Ignore  bool          // plays to the end, whatever the other side sends
 }
 
@@ -44,7 +46,12 @@ type player struct {
 	opts  Options
 	conns []*conn
 	wake  chan struct{} // holds a value if a line may have arrived
+	lines []int         // recorded ones of the other side, for each connection
+	waits int           // that have timed out
 }
+
+// maxWaits limits the timeouts of a run with [Options.Ignore].
+const maxWaits = 5
 
 // conn is one connection, with the lines that have arrived and those that should.
 type conn struct {
@@ -65,6 +72,12 @@ type conn struct {
 func (r *Recording) Play(ctx context.Context, opts Options) (*Difference, error) {
 	p := &player{opts: opts, conns: make([]*conn, r.conns), wake: make(chan struct{}, 1)}
 	defer p.close()
+	p.lines = make([]int, r.conns)
+	for _, e := range r.events {
+		if e.from != opts.Side {
+			p.lines[e.conn] += bytes.Count(e.bytes, []byte("\n"))
+		}
+	}
 	var last time.Time
 	for _, e := range r.events {
 		if e.from != opts.Side && !e.begin {
@@ -115,7 +128,7 @@ func (p *player) act(ctx context.Context, e event) error {
 		}
 		c := &conn{Conn: nc, number: e.conn + 1}
 		p.conns[e.conn] = c
-		go c.read(p.wake)
+		go c.read(p.wake, p.lines[e.conn]+spareLines)
 		return nil
 	}
 	c := p.conns[e.conn]
@@ -134,25 +147,34 @@ func (p *player) act(ctx context.Context, e event) error {
 	if lines := strings.Split(strings.TrimSuffix(string(e.bytes), "\n"), "\n"); lines[len(lines)-1] != "" {
 		c.said = lines[len(lines)-1]
 	}
-	_, _ = c.Write(e.bytes) // the same
-	return nil
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	_ = c.SetWriteDeadline(time.Now().Add(p.opts.Timeout))
+	if _, err := c.Write(e.bytes); errors.Is(err, os.ErrDeadlineExceeded) { // other errors show in the lines
+		return fmt.Errorf("connection %d: the other side does not read for %v", c.number, p.opts.Timeout)
+	}
+	return ctx.Err()
 }
 
 // expect adds what the other side has sent in the recording.
 func (c *conn) expect(e event) {
-	c.partial.Write(e.bytes)
-	lines := strings.Split(c.partial.String(), "\n")
-	c.want = append(c.want, lines[:len(lines)-1]...)
-	c.partial.Reset()
-	c.partial.WriteString(lines[len(lines)-1])
+	for piece := range bytes.Lines(e.bytes) {
+		c.partial.Write(piece)
+		if line, whole := strings.CutSuffix(c.partial.String(), "\n"); whole {
+			c.want = append(c.want, line)
+			c.partial.Reset()
+		}
+	}
 }
 
-// maxReceived limits the bytes that are stored of one connection.
-const maxReceived = 64 << 20
+// Limits of what is stored of one connection.
+const (
+	maxReceived = 64 << 20 // bytes
+	spareLines  = 10_000   // more than the recording has
+)
 
-func (c *conn) read(wake chan struct{}) {
+func (c *conn) read(wake chan struct{}, lines int) {
 	in := proto.NewReader(io.LimitReader(c.Conn, maxReceived), proto.MaxServerLine)
-	for {
+	for range lines {
 		line, err := in.ReadLine()
 		if errors.Is(err, proto.ErrLineTooLong) {
 			line, err = []byte("(a line of more than 1 MiB)"), nil
@@ -180,28 +202,39 @@ func (p *player) settle(ctx context.Context, atEnd bool) (*Difference, error) {
 	defer timeout.Stop()
 	late := false
 	for {
-		missing := false
-		for _, c := range p.conns {
-			if c == nil {
-				continue
-			}
-			different, waits := c.compare(late, atEnd)
-			if different != nil && !p.opts.Ignore {
-				return different, nil
-			}
-			missing = missing || waits
-		}
-		if !missing {
-			return nil, nil
+		if different, missing := p.compare(late, atEnd); !missing {
+			return different, nil
 		}
 		select {
 		case <-p.wake:
 		case <-timeout.C:
 			late = true
+			if p.waits++; p.waits == maxWaits {
+				return nil, fmt.Errorf("recorded lines were missing %d times; replay against this server alone to see the first one", maxWaits)
+			}
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// compare is [conn.compare] for all connections.
+func (p *player) compare(late, atEnd bool) (_ *Difference, missing bool) {
+	for _, c := range p.conns {
+		if c == nil {
+			continue
+		}
+		different, waits := c.compare(late, atEnd)
+		if different != nil && !p.opts.Ignore {
+			return different, false
+		}
+		for different != nil && c.checked < len(c.want) {
+			c.overlook()
+			different, waits = c.compare(late, atEnd)
+		}
+		missing = missing || waits
+	}
+	return nil, missing
 }
 
 // compare compares the lines that have arrived. It reports whether others are missing;
@@ -225,4 +258,15 @@ func (c *conn) compare(late, atEnd bool) (different *Difference, waits bool) {
 		return &Difference{c.number, c.said, "", c.got[len(c.want)]}, false
 	}
 	return nil, false
+}
+
+// overlook passes over the line that differs or is missing, so that the player waits for later ones.
+func (c *conn) overlook() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.checked < len(c.got) {
+		c.checked++
+	} else {
+		c.want = c.want[:c.checked]
+	}
 }

@@ -7,9 +7,11 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/conform/zoo"
@@ -182,4 +184,71 @@ func TestClockSetBack(t *testing.T) {
 	if different := play(t, file.Bytes(), replay.Options{Connect: dial(start(t))}); different != nil {
 		t.Error(different)
 	}
+}
+
+func TestHostilePeers(t *testing.T) {
+	file, connect := capture(t)
+	ann := connect(0)
+	for range 100 {
+		ann.Send(at(1), proto.Client, []byte("sync\n"))
+		ann.Send(at(1), proto.Server, []byte("modeok\n"))
+	}
+	recording, _ := replay.Read(file)
+	for name, test := range map[string]struct {
+		peer func(*testing.T, net.Conn)
+		want string
+	}{
+		"deaf":   {func(*testing.T, net.Conn) {}, "does not read"},
+		"silent": {func(_ *testing.T, c net.Conn) { _, _ = io.Copy(io.Discard, c) }, "lines were missing"},
+		"flood": {func(t *testing.T, c net.Conn) {
+			if _, err := c.Write(bytes.Repeat([]byte("\n"), 1<<20)); err == nil {
+				t.Error("a million lines were stored")
+			}
+		}, "does not read"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ours, theirs := net.Pipe()
+				go test.peer(t, theirs)
+				_, err := recording.Play(t.Context(), replay.Options{
+					Connect: func(context.Context) (net.Conn, error) { return ours, nil }, Timeout: time.Second, Ignore: true,
+				})
+				if err == nil || !strings.Contains(err.Error(), test.want) {
+					t.Errorf("got %v, want %q", err, test.want)
+				}
+			})
+		})
+	}
+}
+
+func TestLineOfManySegments(t *testing.T) {
+	file, connect := capture(t)
+	ann := connect(0)
+	for range 2000 {
+		ann.Send(at(1), proto.Server, make([]byte, 500))
+	}
+	opts := replay.Options{Connect: dial(start(t))}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	play(t, file.Bytes(), opts)
+	runtime.ReadMemStats(&after)
+	if n := after.TotalAlloc - before.TotalAlloc; n > 100<<20 {
+		t.Errorf("a line of 1 MB has allocated %d bytes", n)
+	}
+}
+
+// If the player hurried on after an ignored difference, two equal servers would seem to differ.
+func TestWaitsAfterIgnoredDifference(t *testing.T) {
+	file, connect := capture(t)
+	connect(0).Send(at(1), proto.Server, []byte("one\ntwo\n"))
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		go io.WriteString(theirs, "other\n")
+		time.AfterFunc(time.Second, func() { _, _ = io.WriteString(theirs, "two\n") })
+		began := time.Now()
+		play(t, file.Bytes(), replay.Options{Connect: func(context.Context) (net.Conn, error) { return ours, nil }, Ignore: true})
+		if took := time.Since(began); took != time.Second {
+			t.Errorf("it ended after %v", took)
+		}
+	})
 }
