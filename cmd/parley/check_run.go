@@ -6,7 +6,6 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"parley/internal/conform"
 	"parley/internal/conform/report"
@@ -51,14 +50,10 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 }
 
 // refuse reports wrong flags in the report's files too, which may still contain the
-// grade of another program. Flag parsing stopped at the mistake, so refuse parses the
-// names of the files again.
+// grade of another program.
 func (f *checkFlags) refuse(w world, kind conform.Target) func(*cobra.Command, error) error {
 	return func(cmd *cobra.Command, wrong error) error {
-		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-		flags.ParseErrorsAllowlist.UnknownFlags = true
-		f.forms.register(flags)
-		_ = flags.Parse(w.args) // we know that they are wrong
+		f.forms.salvage(w.args)
 		return f.check(cmd.Context(), w, kind, func() error { return flagError(cmd, wrong) })
 	}
 }

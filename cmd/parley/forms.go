@@ -43,6 +43,14 @@ func (all forms[R]) register(flags *pflag.FlagSet) {
 	}
 }
 
+// salvage finds the destinations in a command line whose parsing has stopped at a mistake.
+func (all forms[R]) salvage(args []string) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.ParseErrorsAllowlist.UnknownFlags = true
+	all.register(flags)
+	_ = flags.Parse(args) // we know that they are wrong
+}
+
 // onStdout reports whether a form takes standard output, so that nothing else may
 // be written there.
 func (all forms[R]) onStdout() bool {

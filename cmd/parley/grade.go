@@ -58,7 +58,7 @@ command and run it again, it continues.`,
 			if f.judge {
 				return grade.Judge(cmd.Context(), w.in, w.out, judgeWith(w))
 			}
-			if err := takes(1, "DIR")(cmd, args); err != nil {
+			if err := errors.Join(f.forms.begin(new(grade.Class)), takes(1, "DIR")(cmd, args)); err != nil {
 				return err
 			}
 			f.opts.Folder = args[0]
@@ -66,6 +66,10 @@ command and run it again, it continues.`,
 		},
 	}
 	f.register(cmd)
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, wrong error) error {
+		f.forms.salvage(w.args)
+		return errors.Join(flagError(cmd, wrong), f.forms.begin(new(grade.Class)))
+	})
 	return cmd
 }
 

@@ -38,6 +38,8 @@ type Course struct {
 
 	Limits Limits `toml:"limits"` // of each submission
 	Each[Part]
+
+	ChoseParts bool `toml:"-"` // the file has set Parts
 }
 
 // Each has one value for each part of the assignment.
@@ -145,8 +147,12 @@ func Default() *Course {
 // Load reads a course.toml. [Default] has the values of settings that are not in the file.
 func Load(file string) (*Course, error) {
 	c := Default()
+	c.Parts = nil
 	if err := decode(file, c); err != nil {
 		return nil, err
+	}
+	if c.ChoseParts = c.Parts != nil; !c.ChoseParts {
+		c.Parts = Default().Parts
 	}
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Base(file), err)
@@ -249,8 +255,9 @@ type Program struct {
 	Keys  string `toml:"keys"` // the file for parley check client --keys
 }
 
-// largest is the maximum size of a project.toml.
-const largest Size = 64 << 10
+// Largest is the maximum size of a student's TOML file. The parser runs outside the sandbox, and
+// its memory grows with the square of a key's depth.
+const Largest Size = 4 << 10
 
 // LoadProject reads the project.toml in a folder. Without one, or if it cannot be read,
 // the project is empty.
@@ -263,8 +270,8 @@ func LoadProject(folder string) (*Project, error) {
 	case err != nil:
 		return p, err
 	// A hostile submission may have a link to a file of somebody else, or a pipe.
-	case !info.Mode().IsRegular() || info.Size() > int64(largest):
-		return p, fmt.Errorf("project.toml must be a regular file of at most %s", largest)
+	case !info.Mode().IsRegular() || info.Size() > int64(Largest):
+		return p, fmt.Errorf("project.toml must be a regular file of at most %s", Largest)
 	}
 	if err := decode(file, p); err != nil {
 		return p, err

@@ -42,6 +42,7 @@ memory = "2GiB"
 		t.Fatal(err)
 	}
 	want := course.Default()
+	want.ChoseParts = true
 	want.Title, want.HideCommands = "Networks", true
 	want.Parts = []conform.Target{conform.Client, conform.SumServer}
 	want.Client.Step, want.Client.Points = 9, map[string]int{"1": 5, "7": 0, "extra": 2}
@@ -104,7 +105,7 @@ func TestLoadProjectHostile(t *testing.T) {
 		if err := plant(filepath.Join(folder, "project.toml")); err != nil {
 			t.Fatal(err)
 		}
-		if p, err := course.LoadProject(folder); p == nil || err == nil || !strings.Contains(err.Error(), "must be a regular file of at most 64KiB") {
+		if p, err := course.LoadProject(folder); p == nil || err == nil || !strings.Contains(err.Error(), "must be a regular file of at most 4KiB") {
 			t.Errorf("%s: %v, %v", name, p, err)
 		}
 	}

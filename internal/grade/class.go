@@ -286,19 +286,24 @@ func (r checkResult) String() string {
 	return text
 }
 
-// finish drops parts that nobody has handed in, and adds up points.
-func (c *Class) finish() error {
+// finish adds up points. Unless the teacher has chosen the parts, it first drops those that nobody
+// has handed in.
+func (c *Class) finish(chosen bool) error {
 	why := "no submission says how to start its programs: each needs a project.toml, or name commands for all of them"
+	handedIn := false
 	for p := range slices.Backward(c.Parts) {
-		if !slices.ContainsFunc(c.Students, func(s Student) bool { return !s.Grades[p].Missing }) {
-			c.Parts = slices.Delete(c.Parts, p, p+1)
-			for i := range c.Students {
-				why = cmp.Or(c.Students[i].Grades[p].Problem, why)
-				c.Students[i].Grades = slices.Delete(c.Students[i].Grades, p, p+1)
-			}
+		if slices.ContainsFunc(c.Students, func(s Student) bool { return !s.Grades[p].Missing }) {
+			handedIn = true
+			continue
+		}
+		for i := range c.Students {
+			why = cmp.Or(c.Students[i].Grades[p].Problem, why)
+		}
+		if !chosen {
+			c.drop(p)
 		}
 	}
-	if len(c.Parts) == 0 {
+	if !handedIn {
 		return errors.New(why)
 	}
 	for _, part := range c.Parts {
@@ -314,6 +319,13 @@ func (c *Class) finish() error {
 		s.add()
 	}
 	return nil
+}
+
+func (c *Class) drop(part int) {
+	c.Parts = slices.Delete(c.Parts, part, part+1)
+	for i := range c.Students {
+		c.Students[i].Grades = slices.Delete(c.Students[i].Grades, part, part+1)
+	}
 }
 
 func (s *Student) add() {

@@ -127,7 +127,7 @@ carol       -       -  the build failed: exit status 3
 dave        -       -  time is up
 eve         -       -  no project.toml in its main folder names a command
 frank       -       -  project.toml: there is no setting points
-grace       -       -  project.toml must be a regular file of at most 64KiB
+grace       -       -  project.toml must be a regular file of at most 4KiB
 heidi: #1   0       0  the program does not answer; check: client-connect
 ivan        0       0  it has ended
 

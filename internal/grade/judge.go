@@ -202,15 +202,14 @@ func (b *box) adopt(submission string) error {
 // copyOut copies a small file out of the box. The program may have replaced it by a link
 // to a file of somebody else, or by a pipe.
 func (b *box) copyOut(name, to string) error {
-	const most = 64 << 10
 	root, err := os.OpenRoot(b.home)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = root.Close() }()
 	info, err := root.Stat(name)
-	if err == nil && (!info.Mode().IsRegular() || info.Size() > most) {
-		err = fmt.Errorf("%s must be a regular file of at most 64KiB", name)
+	if err == nil && (!info.Mode().IsRegular() || info.Size() > int64(course.Largest)) {
+		err = fmt.Errorf("%s must be a regular file of at most %s", name, course.Largest)
 	}
 	if err != nil {
 		return err

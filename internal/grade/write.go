@@ -2,7 +2,6 @@ package grade
 
 import (
 	"encoding/csv"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"parley/internal/conform/report"
 	"parley/proto"
 )
 
@@ -154,9 +154,7 @@ func (c *Class) WriteCSV(w io.Writer) error {
 
 // WriteJSON writes all grades as one object.
 func (c *Class) WriteJSON(w io.Writer) error {
-	out := json.NewEncoder(w)
-	out.SetIndent("", "  ")
-	return out.Encode(c)
+	return report.WriteObject(w, c)
 }
 
 // The parts of Gradescope's results.json that we write.
@@ -178,13 +176,19 @@ type (
 // autograder. Without a grade it has no score, so Gradescope says that the autograder has
 // failed.
 func (c *Class) WriteGradescope(w io.Writer) error {
-	if len(c.Students) != 1 {
+	if len(c.Students) == 0 {
+		return report.WriteObject(w, gradescope{Output: "There is no grade: parley grade has not finished."})
+	}
+	if len(c.Students) > 1 {
 		return errors.New("--gradescope is for one submission; name it with --only")
 	}
 	s := &c.Students[0]
 	results := gradescope{Score: s.Points, Output: strings.Join(s.Remarks(), "; ")}
 	for p := range s.Grades {
 		part, g := &c.Parts[p], &s.Grades[p]
+		if g.IsMissing() {
+			results.Tests = append(results.Tests, gradescopeStep{Name: string(part.Name), MaxScore: part.Points, Output: g.Remark()})
+		}
 		for i, points := range g.Steps {
 			step := &part.Steps[i]
 			results.Tests = append(results.Tests, gradescopeStep{
@@ -193,7 +197,5 @@ func (c *Class) WriteGradescope(w io.Writer) error {
 			})
 		}
 	}
-	out := json.NewEncoder(w)
-	out.SetIndent("", "  ")
-	return out.Encode(results)
+	return report.WriteObject(w, results)
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -58,12 +57,7 @@ func (r *Report) WriteGradescope(w io.Writer) error {
 			results.Tests = append(results.Tests, r.gradescopeCheck(i+1, &r.entries[i]))
 		}
 	}
-	text, err := json.MarshalIndent(results, "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(append(onlyASCII(text), '\n'))
-	return err
+	return WriteObject(w, results)
 }
 
 func (r *Report) gradescopeCheck(number int, e *entry) gradescopeCheck {

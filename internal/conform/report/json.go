@@ -108,6 +108,11 @@ func (r *Report) WriteJSON(w io.Writer) error {
 	for i := range r.entries {
 		object.Results = append(object.Results, r.entries[i].json(r.detail))
 	}
+	return WriteObject(w, object)
+}
+
+// WriteObject writes indented JSON that is safe for a terminal.
+func WriteObject(w io.Writer, object any) error {
 	text, err := json.MarshalIndent(object, "", "  ")
 	if err != nil {
 		return err
