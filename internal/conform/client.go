@@ -231,7 +231,8 @@ func (t *ClientT) await(within time.Duration, holds func() bool) bool {
 	t.waitsFor("output from the program")
 	ctx, cancel := t.within(within)
 	defer cancel()
-	held := t.rig.Await(ctx, holds)
+	held := t.rig.Await(ctx, func() bool { return t.rig.IsFull() || holds() })
+	t.failIfEndless(t.rig.IsFull())
 	if !held {
 		t.stopIfInterrupted()
 	}
@@ -250,9 +251,20 @@ func (t *ClientT) serve() {
 
 // awaitQuiet waits until the program has shown nothing for d.
 func (t *ClientT) awaitQuiet(d time.Duration) {
+	ctx, cancel := t.within(maxTimeouts*t.opts.Timeout + d)
+	defer cancel()
 	for before := -1; before != len(t.Screen()); {
+		t.failIfEndless(ctx.Err() != nil)
 		before = len(t.Screen())
 		t.await(d, func() bool { return before != len(t.Screen()) })
+	}
+}
+
+func (t *ClientT) failIfEndless(endless bool) {
+	if endless {
+		t.stopIfInterrupted()
+		t.FailBecause("the program prints without end: look for a loop that never waits for input",
+			Timeout, "to wait for its user", "its last output: %s", quoteOr("only control characters", t.rig.Tail()))
 	}
 }
 
@@ -348,24 +360,6 @@ func (t *ClientT) find(from int, texts []string) (missing string) {
 			return s.texts[0]
 		}
 	}
-}
-
-// search finds texts in a growing screen without reading it from the start each time.
-type search struct {
-	texts []string // not found yet
-	from  int      // ignore the screen before this position
-	at    int      // the first of texts does not begin before this position
-}
-
-func (s *search) isDone(screen string) bool {
-	for len(s.texts) > 0 {
-		if !strings.Contains(screen[s.at:], s.texts[0]) {
-			s.at = max(s.at, len(screen)-len(s.texts[0]))
-			return false
-		}
-		s.texts, s.at = s.texts[1:], s.from
-	}
-	return true
 }
 
 // Sees asks the person who operates the program, and fails the check if the answer is no.

@@ -5,7 +5,10 @@ import (
 	"sync"
 )
 
-// Screen holds everything that a program has shown.
+// maxShown is far more bytes than any check makes a correct program show.
+const maxShown = 8 << 20
+
+// Screen holds everything that a program has shown, until it is full.
 type Screen struct {
 	mu      sync.Mutex // guards all below
 	raw     strings.Builder
@@ -17,6 +20,7 @@ type Screen struct {
 // show adds output: any bytes, split anywhere.
 func (s *Screen) show(output string) {
 	s.mu.Lock()
+	output = output[:min(len(output), maxShown-s.raw.Len())]
 	s.raw.WriteString(output)
 	for i := range len(output) {
 		if b := output[i]; s.control.passes(b) {
@@ -29,6 +33,9 @@ func (s *Screen) show(output string) {
 	default:
 	}
 }
+
+// IsFull reports whether the screen drops further output.
+func (s *Screen) IsFull() bool { return len(s.Raw()) == maxShown }
 
 // Text returns everything shown, without control characters.
 func (s *Screen) Text() string {
