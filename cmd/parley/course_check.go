@@ -29,7 +29,7 @@ func newCourseCheck(w world) *cobra.Command {
 sum-client, sum-server, client or server. Without it, check looks at all of them.
 
 The bar has a mark for each step: ✓ passes, ✗ fails, · comes later. A step with ?
-changes nothing that a check can see, so try it by hand.`,
+changes nothing that a check can see, or one of its checks could not run. Try it by hand.`,
 		Example: `  parley course check
   parley course check client --step 4    is the client right up to step 4?`,
 		Args: takes(1),

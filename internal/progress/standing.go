@@ -24,6 +24,8 @@ type Standing struct {
 	Failure *conform.Report      // has only the first failure
 	Build   *BuildError          // the program cannot be built
 	Absent  *conform.AbsentError // the server does not listen
+
+	skipped []conform.Result // of required checks that could not run, by step
 }
 
 // Passes reports whether nothing is wrong up to s.Step.
@@ -107,7 +109,7 @@ func (s *Standing) verify(ctx context.Context, opts conform.Options, wanted func
 	if len(checks) == 0 {
 		return nil
 	}
-	failure, err := s.Program.firstFailure(ctx, checks, opts)
+	failure, err := s.firstFailure(ctx, checks, opts)
 	if failure != nil {
 		s.Failure, s.Step = failure, opts.Step
 		for _, result := range failure.Results {
@@ -139,7 +141,7 @@ func (p *Program) checks(step int, wanted func(*conform.Check) bool) []*conform.
 
 // firstFailure runs checks until it knows which one fails first in the order of the steps. It
 // returns a report with only that result, or nil if all is well.
-func (p *Program) firstFailure(ctx context.Context, checks []*conform.Check, opts conform.Options) (*conform.Report, error) {
+func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, opts conform.Options) (*conform.Report, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	open := slices.SortedStableFunc(slices.Values(checks), func(a, b *conform.Check) int { return a.Step - b.Step })
@@ -147,15 +149,16 @@ func (p *Program) firstFailure(ctx context.Context, checks []*conform.Check, opt
 	var first []conform.Result
 	opts.Progress = func(result conform.Result) {
 		known[result.Check] = &result
-		p.say("step %d, %d of %d checks", opts.Step, len(known), len(checks))
+		s.Program.say("step %d, %d of %d checks", opts.Step, len(known), len(checks))
 		for ; first == nil && len(open) > 0 && known[open[0]] != nil; open = open[1:] {
+			s.note(known[open[0]])
 			if next := known[open[0]]; next.Status == conform.Failed && next.Kind != conform.BrokeOff {
 				first = append(first, *next)
 				stop()
 			}
 		}
 	}
-	run, err := p.run(ctx, checks, opts)
+	run, err := s.Program.run(ctx, checks, opts)
 	switch {
 	case err != nil:
 		return nil, err
@@ -167,3 +170,20 @@ func (p *Program) firstFailure(ctx context.Context, checks []*conform.Check, opt
 	run.Results, run.Broken, run.Overlooked = first, "", nil
 	return run, nil
 }
+
+// note records whether the latest run of a check was skipped.
+func (s *Standing) note(result *conform.Result) {
+	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check == result.Check })
+	if result.Status == conform.Skipped && !result.Excused {
+		s.skipped = append(s.skipped, *result)
+		slices.SortStableFunc(s.skipped, func(a, b conform.Result) int { return a.Check.Step - b.Check.Step })
+	}
+}
+
+// skips reports whether a required check of a step could not run.
+func (s *Standing) skips(step int) bool {
+	return slices.ContainsFunc(s.skipped, func(r conform.Result) bool { return r.Check.Step == step })
+}
+
+// isUncertain reports whether the program passes only as far as the checks could run.
+func (s *Standing) isUncertain() bool { return s.Passes() && len(s.skipped) > 0 }

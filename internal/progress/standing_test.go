@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"parley/internal/conform"
+	"parley/internal/conform/drive"
 	"parley/internal/course"
 	"parley/internal/progress"
 )
@@ -155,4 +156,15 @@ func TestClientWithATypo(t *testing.T) {
 	s := newStudent(t, "python")
 	s.solve(conform.Client, 1, "import sys", "import syss")
 	s.check(conform.Client, 0, "\n  | ModuleNotFoundError")
+}
+
+func TestSkippedChecksDoNotPass(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Client, 5)
+	write(t, filepath.Join(s.Folder, "keys.toml"), regexp.MustCompile(`(?m)^login.*`).ReplaceAllString(drive.Template, ""))
+	project, err := os.ReadFile(filepath.Join(s.Folder, "project.toml"))
+	must(t, err)
+	write(t, filepath.Join(s.Folder, "project.toml"), strings.Replace(string(project), "[client]", "[client]\nkeys = 'keys.toml'", 1))
+	s.check(conform.Client, 5, "✓?·", "some could not run", "client-login", "Step 5:")
 }

@@ -9,6 +9,7 @@ import (
 	"parley/internal/conform"
 	"parley/internal/conform/report"
 	"parley/internal/course"
+	"parley/internal/rules"
 	"parley/proto"
 )
 
@@ -40,12 +41,12 @@ func (v *Screen) bar(s *Standing) {
 		switch {
 		case step > s.Step || s.isDown():
 			mark, colour = "·", "2"
-		case s.Passes() && step <= s.proven():
+		case s.Passes() && step <= s.proven() && !s.skips(step):
 		case s.Passes():
 			mark, colour = "?", "33"
 		case step == s.Step:
 			mark, colour = "✗", "1;31"
-		case step >= next:
+		case step >= next || s.skips(step):
 			mark, colour = "?", "33"
 		}
 		if v.Text.Colour {
@@ -75,6 +76,8 @@ func (s *Standing) headline() string {
 		return "It does not build."
 	case s.isDown():
 		return "It does not start any more."
+	case s.isUncertain():
+		return "No check fails, but some could not run."
 	case s.Passes() && s.proven() < s.Step:
 		return "Nothing is broken. Try the steps with ? by hand."
 	case s.Passes() && s.Step == conform.ExtraStep:
@@ -100,6 +103,8 @@ func (s *Standing) Next() int {
 	steps := s.Program.Steps()
 	i := slices.Index(steps, s.Step)
 	switch {
+	case s.isUncertain():
+		return s.skipped[0].Check.Step
 	case i < 0: // the step is off, but others need it
 		return s.Step
 	case s.Passes():
@@ -126,6 +131,12 @@ func (v *Screen) details(s *Standing) {
 		text := v.Text
 		text.All = true // there is no flag --all that could show the other events
 		v.printf("\n%s\n", report.New(s.Failure, report.Options{Hide: s.hides()}).Failures(text))
+	case s.isUncertain():
+		text := fmt.Sprintf("The check %s could not run: %s.", s.skipped[0].Check.ID, s.skipped[0].Message)
+		if s.hides() || s.Program.Part == conform.Client && s.skips(discovery) {
+			text = rules.Conceal(text)
+		}
+		v.printf("\n%s\n", report.Paragraph(text, v.Text))
 	}
 	v.task(s)
 }
@@ -147,7 +158,7 @@ func (v *Screen) task(s *Standing) {
 	if next == 0 || s.isDown() {
 		return
 	}
-	if next < s.Step {
+	if next < s.Step && !s.Passes() {
 		v.printf("\n%s\n", report.Paragraph(fmt.Sprintf("No check can see the steps marked with ?, so try them by hand. "+
 			"If you are further, say so: parley course check %s --step %d", p.Part, s.Step), v.Text))
 	}
