@@ -172,7 +172,7 @@ func (v *visit) serve(ctx context.Context, r *Request) error {
 		v.sendAt = time.Now().Add(v.pace)
 	}
 	if spam, ok := errors.AsType[*client.Refused](a.Err); ok && r.Patient && v.pace < maxPace {
-		if block, ok := spam.RetryAfter(); ok {
+		if block, ok := spam.RetryAfter(); ok && block <= v.opts.Timeout {
 			v.sendAt, v.pace = v.sendAt.Add(block), 2*v.pace
 			v.requeue(r)
 			return nil
