@@ -134,17 +134,17 @@ func (s *screen) tracer() func(client.Segment) {
 	var unfinished [2][]byte // for each side
 	arrows := [2]string{proto.Client: ">", proto.Server: "<"}
 	return func(seg client.Segment) {
-		all := append(unfinished[seg.From], seg.Bytes...)
-		unfinished[seg.From] = nil
-		for line := range bytes.Lines(all) {
-			switch text, whole := bytes.CutSuffix(line, []byte("\n")); {
-			case whole:
-				s.say("    %s %s⏎", arrows[seg.From], proto.Visible(text))
-			case seg.Err != nil || len(line) > proto.MaxServerLine:
-				s.say("    %s %s", arrows[seg.From], proto.Visible(text))
-			default:
-				unfinished[seg.From] = line
+		line, arrow := &unfinished[seg.From], arrows[seg.From]
+		for piece := range bytes.Lines(seg.Bytes) {
+			text, whole := bytes.CutSuffix(piece, []byte("\n"))
+			if *line = append(*line, text...); whole {
+				s.say("    %s %s⏎", arrow, proto.Visible(*line))
+				*line = nil
 			}
+		}
+		if len(*line) > 0 && seg.Err != nil || len(*line) > proto.MaxServerLine {
+			s.say("    %s %s", arrow, proto.Visible(*line))
+			*line = nil
 		}
 	}
 }
