@@ -13,11 +13,11 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"parley/internal/conform"
 	"parley/internal/course"
 	"parley/internal/progress"
+	"parley/internal/terminal"
 )
 
 func newCourseCheck(w world) *cobra.Command {
@@ -73,13 +73,14 @@ quits. The key d shows the details of a failure: its rule and its bytes.`,
 			if err != nil {
 				return err
 			}
+			keys := w.in
 			if keyboard, ok := w.in.(*os.File); ok && project.Terminal {
-				if before, err := term.MakeRaw(int(keyboard.Fd())); err == nil {
-					defer func() { _ = term.Restore(int(keyboard.Fd()), before) }() // fails only if it is gone
-					project.Out = rawTerminal{w.out}
+				if raw, err := terminal.MakeRaw(keyboard, w.out); err == nil {
+					defer raw.Close()
+					keys, project.Out = terminal.Presses(keyboard), rawTerminal{w.out}
 				}
 			}
-			project.Watch(cmd.Context(), part, keysOf(cmd.Context(), w.in))
+			project.Watch(cmd.Context(), part, keysOf(cmd.Context(), keys))
 			return cmd.Context().Err()
 		},
 	}
@@ -100,7 +101,7 @@ func keysOf(ctx context.Context, in io.Reader) <-chan byte {
 	go func() {
 		typed := bufio.NewReader(in)
 		for key, err := typed.ReadByte(); err == nil; key, err = typed.ReadByte() {
-			_, _ = typed.Discard(typed.Buffered()) // the rest of a line, a paste or an arrow key
+			_, _ = typed.Discard(typed.Buffered()) // the rest of a line or of an arrow key
 			select {
 			case keys <- key:
 			case <-ctx.Done():

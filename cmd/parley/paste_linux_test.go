@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"os"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -68,4 +70,20 @@ func TestChatPlainPaste(t *testing.T) {
 	c.await("bracketed paste", c.marksPastes)
 	c.press("\r")
 	hears(t, bot, client.Message{Text: "/close"}, client.Message{Text: "/quit"})
+}
+
+func TestWatchIgnoresPastes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	os.WriteFile("project.toml", nil, 0o600)
+	c := newConsole(t, "", "course", "watch")
+	c.shows("q quit")
+	c.await("bracketed paste", c.marksPastes)
+	c.press("queue = []\r" + pasteStart + "q" + pasteEnd)
+	c.await("the effect of a key", func() bool {
+		c.press("a") // again, if it has arrived with the paste
+		return strings.Contains(c.output.String(), "all parts")
+	})
+	c.suspends()
+	c.press("\x03")
+	c.exits(exitOK)
 }

@@ -1,13 +1,10 @@
 package terminal
 
 import (
-	"fmt"
 	"io"
 	"math"
 	"os"
-	"os/signal"
 	"strings"
-	"sync"
 
 	"golang.org/x/term"
 )
@@ -18,13 +15,10 @@ const typeAhead = 4096
 // Editor edits lines instead of the kernel, for a program that only reads and writes. A paste
 // becomes a part of the line, with spaces for its line breaks (decision 37).
 type Editor struct {
+	*Raw
 	lines  *term.Terminal
-	mode   *Mode
 	typed  queue
 	unread strings.Reader
-
-	suspended chan os.Signal
-	watching  sync.WaitGroup
 }
 
 // queue has the keys that the editor has not read.
@@ -42,29 +36,19 @@ func (q *queue) Read(b []byte) (int, error) {
 	return refill(&q.unread, func() (string, error) { e := <-q.keys; return e.key, e.err }, b)
 }
 
-// Edit takes over a terminal until [Editor.Close], and calls interrupt for Ctrl+C. A read of in
+// Edit takes over a terminal until [Raw.Close], and calls interrupt for Ctrl+C. A read of in
 // outlives the editor, because nothing can interrupt that.
 func Edit(in *os.File, out io.Writer, interrupt func()) (*Editor, error) {
-	mode, err := MarkPastes(in, out)
+	mode, err := MakeRaw(in, out)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := term.MakeRaw(mode.fd); err != nil {
-		mode.Restore()
-		return nil, fmt.Errorf("change the terminal's settings: %w", err)
-	}
-	e := &Editor{mode: mode, typed: queue{keys: make(chan entry, typeAhead)}, suspended: make(chan os.Signal, 1)}
+	e := &Editor{Raw: mode, typed: queue{keys: make(chan entry, typeAhead)}}
 	e.lines = term.NewTerminal(struct {
 		io.Reader
 		io.Writer
 	}{&e.typed, out}, "")
 	_ = e.lines.SetSize(math.MaxInt32, 1) // the terminal wraps lines, because only it knows the column
-	NotifySuspend(e.suspended)
-	e.watching.Go(func() {
-		for range e.suspended {
-			mode.Suspend(false)
-		}
-	})
 	go e.listen(NewKeys(in, OneLine), interrupt)
 	return e, nil
 }
@@ -101,12 +85,4 @@ func (e *Editor) Discard() {
 	case e.typed.keys <- entry{key: ctrlU}:
 	default: // the line stays visible
 	}
-}
-
-// Close restores the terminal.
-func (e *Editor) Close() {
-	signal.Stop(e.suspended)
-	close(e.suspended)
-	e.watching.Wait()
-	e.mode.Restore()
 }

@@ -104,6 +104,25 @@ func (k *Keys) sequence() string {
 	return ""
 }
 
+// Presses returns the keys of in without pastes, for a program in which each key is a command.
+// Keys that arrive together count as a paste too, except for a last Ctrl+C.
+func Presses(in io.Reader) io.Reader {
+	return presses{NewKeys(in, func([]string) string { return "" })}
+}
+
+type presses struct{ *Keys }
+
+func (p presses) Read(b []byte) (int, error) {
+	return refill(&p.unread, func() (string, error) {
+		first := p.in.Buffered() == 0
+		key, err := p.next()
+		if last := p.in.Buffered() == 0; last && (first || key == ctrlC) {
+			return key, err
+		}
+		return "", err
+	}, b)
+}
+
 // Lines returns the lines of a text without the blank ones, which no server accepts.
 func Lines(text string) []string {
 	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
