@@ -61,7 +61,7 @@ command and run it again, it continues.`,
 			if err := errors.Join(f.forms.begin(new(grade.Class)), takes(1, "DIR")(cmd, args)); err != nil {
 				return err
 			}
-			f.opts.Folder = args[0]
+			f.opts.Folder, f.opts.Partial = args[0], cmd.Flags().Changed("gradescope")
 			return f.run(cmd.Context(), w)
 		},
 	}

@@ -140,9 +140,9 @@ func (g *Grade) String() string {
 }
 
 // newClass returns a class without grades.
-func newClass(c *course.Course, students []string, version string) (*Class, error) {
+func newClass(c *course.Course, parts []conform.Target, students []string, version string) (*Class, error) {
 	class := &Class{Title: c.Title, Version: version, hidesCommands: c.HideCommands}
-	for _, name := range c.Parts {
+	for _, name := range parts {
 		part, err := newPart(name, c.Of(name))
 		if err != nil {
 			return nil, err
@@ -286,21 +286,13 @@ func (r checkResult) String() string {
 	return text
 }
 
-// finish adds up points. Unless the teacher has chosen the parts, it first drops those that nobody
-// has handed in.
-func (c *Class) finish(chosen bool) error {
+// finish adds up points. It fails if nobody has handed in anything.
+func (c *Class) finish() error {
 	why := "no submission says how to start its programs: each needs a project.toml, or name commands for all of them"
 	handedIn := false
-	for p := range slices.Backward(c.Parts) {
-		if slices.ContainsFunc(c.Students, func(s Student) bool { return !s.Grades[p].Missing }) {
-			handedIn = true
-			continue
-		}
-		for i := range c.Students {
-			why = cmp.Or(c.Students[i].Grades[p].Problem, why)
-		}
-		if !chosen {
-			c.drop(p)
+	for _, s := range c.Students {
+		for _, g := range s.Grades {
+			handedIn, why = handedIn || !g.Missing, cmp.Or(g.Problem, why)
 		}
 	}
 	if !handedIn {
@@ -319,13 +311,6 @@ func (c *Class) finish(chosen bool) error {
 		s.add()
 	}
 	return nil
-}
-
-func (c *Class) drop(part int) {
-	c.Parts = slices.Delete(c.Parts, part, part+1)
-	for i := range c.Students {
-		c.Students[i].Grades = slices.Delete(c.Students[i].Grades, part, part+1)
-	}
 }
 
 func (s *Student) add() {

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"parley/internal/conform"
 	"parley/internal/course"
 )
 
@@ -26,6 +27,7 @@ import (
 type Options struct {
 	Folder   string   // has one folder for each submission
 	Only     []string // names of submissions; empty is all
+	Partial  bool     // Folder does not have the whole class
 	Results  string   // folder for the reports, and for what an interrupted run has done
 	Course   *course.Course
 	Commands course.Project // of the teacher; they replace those of the submissions
@@ -63,7 +65,11 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err != nil {
 		return nil, err
 	}
-	class, err := newClass(opts.Course, names, opts.Version)
+	parts := opts.parts(names)
+	if len(opts.Only) > 0 {
+		names, ignored = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(opts.Only, name) }), nil
+	}
+	class, err := newClass(opts.Course, parts, names, opts.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -92,13 +98,13 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err := jobs.Wait(); err != nil {
 		return nil, err
 	}
-	if err := class.finish(opts.Course.ChoseParts); err != nil {
+	if err := class.finish(); err != nil {
 		return nil, err
 	}
 	return class, class.writePages(opts.Results, len(opts.Only) == 0)
 }
 
-// submissions returns the names of the folders to grade. It also returns the names of files
+// submissions returns the names of all folders. It also returns the names of files
 // without such a folder, which may be archives that the teacher has forgotten to unpack.
 func (o *Options) submissions() (names, ignored []string, err error) {
 	entries, err := os.ReadDir(o.Folder)
@@ -125,13 +131,29 @@ func (o *Options) submissions() (names, ignored []string, err error) {
 			return nil, nil, fmt.Errorf("there is no submission %s in %s", name, o.Folder)
 		}
 	}
-	switch {
-	case len(o.Only) > 0:
-		return slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(o.Only, name) }), nil, nil
-	case len(names) == 0:
+	if len(names) == 0 {
 		return nil, nil, fmt.Errorf("%s has no submissions; make one folder for each", o.Folder)
 	}
 	return names, ignored, nil
+}
+
+// parts returns the parts that count, which are the same for all students. Unless the course names
+// them, they are those for which the teacher or somebody in the class has a command, or else all.
+func (o *Options) parts(class []string) []conform.Target {
+	projects := []*course.Project{&o.Commands}
+	if !o.Partial {
+		for _, name := range class {
+			project, _ := course.LoadProject(filepath.Join(o.Folder, name)) // tasks reports the error
+			projects = append(projects, project)
+		}
+	}
+	used := slices.DeleteFunc(slices.Clone(o.Course.Parts), func(part conform.Target) bool {
+		return !slices.ContainsFunc(projects, func(p *course.Project) bool { return p.Of(part).Run != "" })
+	})
+	if o.Course.ChoseParts || len(used) == 0 {
+		return o.Course.Parts
+	}
+	return used
 }
 
 // record is what is stored about a graded part.

@@ -244,3 +244,29 @@ func TestContinues(t *testing.T) {
 	points(3, "with another limit")
 	points(1, "after a build that took too long")
 }
+
+// A student has the same maximum alone as in the class.
+func TestOnlyKeepsMaximum(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", report(conform.Passed, ""))
+	submit(t, opts.Folder+"/bob", "project.toml", "sum-client.run = 'report.json'")
+	opts.Only = []string{"alice"}
+	if class, err := grade.Run(t.Context(), opts); err != nil || len(class.Parts) != 2 {
+		t.Errorf("got %+v, %v; want both parts", class, err)
+	}
+}
+
+func TestCSVHasOnlyText(t *testing.T) {
+	for name, want := range map[string]string{
+		"a\x1b[2J\n\u202e": `a\x1b[2J\n\u202e`,
+		" =A1":             "' =A1",
+		"a;=A1;@A2":        "a;'=A1;'@A2",
+		"Anne-Marie":       "Anne-Marie",
+	} {
+		var table strings.Builder
+		class := grade.Class{Students: []grade.Student{{Name: name}}}
+		if err := class.WriteCSV(&table); err != nil || !strings.HasSuffix(table.String(), "\n"+want+",-,\n") {
+			t.Errorf("got %q, %v; want the name %q", &table, err, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,14 +124,12 @@ func short(remark string) string {
 	return proto.Visible(remark)
 }
 
-// plainCell returns a text for a CSV file. Spreadsheets execute some texts as formulas, unless
-// there is an apostrophe before them.
-func plainCell(text string) string {
-	if text != "" && strings.ContainsRune("=+-@\t\r", rune(text[0])) {
-		return "'" + text
-	}
-	return text
-}
+// formula matches the start of a cell that a spreadsheet would execute. In many countries, a
+// semicolon begins a cell too.
+var formula = regexp.MustCompile(`(^|;)([ "]*[-=+@])`)
+
+// plainCell returns a text for a CSV file, with an apostrophe before each formula.
+func plainCell(text string) string { return formula.ReplaceAllString(proto.Visible(text), "$1'$2") }
 
 // WriteCSV writes one row for each student.
 func (c *Class) WriteCSV(w io.Writer) error {
