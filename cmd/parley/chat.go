@@ -86,8 +86,9 @@ func (f *chatFlags) run(ctx context.Context, w world, name, address string) (err
 	}
 	if capable {
 		lines.Terminal = keyboard
+		return plain.Run(ctx, lines)
 	}
-	if err = plain.Run(ctx, lines); errors.Is(err, plain.ErrUnsent) {
+	if err = orAbandon(ctx, func() error { return plain.Run(ctx, lines) }); errors.Is(err, plain.ErrUnsent) {
 		return exitError{err, exitFailed}
 	}
 	return failIfRefused(err)

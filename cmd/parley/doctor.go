@@ -66,7 +66,7 @@ commands. The exit code is 1 if there is a problem.`,
 	cmd.Flags().BoolVar(&input, "input", false, "examine standard input instead of a server")
 	cmd.Flags().DurationVar(&opts.Timeout, "timeout", opts.Timeout, "time to wait in each step")
 	all.register(cmd.Flags())
-	return cmd
+	return abandonable(cmd)
 }
 
 // splitTarget splits [NAME@][HOST[:PORT]].

@@ -62,7 +62,7 @@ func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context,
 			return err
 		})
 	}
-	return cmd
+	return abandonable(cmd)
 }
 
 func (find messages) writeJSON(out io.Writer) error {

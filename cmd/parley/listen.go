@@ -39,7 +39,7 @@ reconnects and prints the public messages that it has missed. Notes go to standa
 	}
 	f.register(cmd.Flags())
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print each message as a JSON object")
-	return cmd
+	return abandonable(cmd)
 }
 
 func printMessages(w world, u *uplink.Uplink, format func(client.Message) string) error {

@@ -59,7 +59,7 @@ func runMenu(ctx context.Context, w world, opts menu.Options) error {
 	keyboard := asTerminal(w.in)
 	if keyboard == nil || asTerminal(w.terminal(w.out)) == nil {
 		opts.Discard = discardTyped(w.in)
-		return menu.Run(ctx, w.in, w.out, opts)
+		return orAbandon(ctx, func() error { return menu.Run(ctx, w.in, w.out, opts) })
 	}
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()

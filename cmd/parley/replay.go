@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -47,12 +48,15 @@ The exit code is 1 if there is a difference. Make captures with parley tap --pca
 	flags.StringVar(&f.listen, "listen", "", "`address` to listen on, to play the server")
 	flags.Float64Var(&f.speed, "speed", 0, "1 keeps the pauses of the capture; 0 has none")
 	flags.DurationVar(&f.timeout, "timeout", 5*time.Second, "time to wait for a line")
-	return cmd
+	return abandonable(cmd)
 }
 
 func (f *replayFlags) run(ctx context.Context, w world, name string) error {
 	if (f.to == "") == (f.listen == "") {
 		return usagef("name a server with --to, or play one with --listen")
+	}
+	if err := checkTimeout(f.timeout); err != nil {
+		return err
 	}
 	file, err := os.ReadFile(name)
 	if err != nil {
@@ -83,7 +87,7 @@ func (f *replayFlags) run(ctx context.Context, w world, name string) error {
 		fmt.Fprintf(w.err, "Start the client now; %d connections are expected at %s.\n", recording.Connections(), listener.Addr())
 		opts.Side, opts.Connect = proto.Server, func(context.Context) (net.Conn, error) { return listener.Accept() }
 	} else {
-		opts.Connect = dialer(server)
+		opts.Connect = f.dialer(server)
 	}
 	different, err := recording.Play(ctx, opts)
 	if err != nil {
@@ -97,9 +101,9 @@ func (f *replayFlags) run(ctx context.Context, w world, name string) error {
 	return nil
 }
 
-func dialer(address string) func(context.Context) (net.Conn, error) {
+func (f *replayFlags) dialer(address string) func(context.Context) (net.Conn, error) {
 	return func(ctx context.Context) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "tcp", wire.WithPort(address, proto.DefaultPort))
+		return (&net.Dialer{Timeout: f.timeout}).DialContext(ctx, "tcp", wire.WithPort(address, proto.DefaultPort))
 	}
 }
 
@@ -114,26 +118,20 @@ func (f *replayFlags) repeat(ctx context.Context, recording *replay.Recording, o
 	if err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	var failed error
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	proxy := tap.Proxy{
-		Listener: listener, Dial: dialer(f.to),
+		Listener: listener, Dial: f.dialer(f.to),
 		Watch:  func(_ int, at time.Time, route pcapng.Route) pcapng.Conversation { return capture.Connect(at, route) },
-		Failed: func(_ int, err error) { failed = err },
+		Failed: func(_ int, err error) { stop(err) },
 	}
 	done := make(chan error)
 	go func() { done <- proxy.Run(ctx) }()
-	opts.Connect, opts.Ignore = dialer(listener.Addr().String()), true
+	opts.Connect, opts.Ignore = f.dialer(listener.Addr().String()), true
 	_, err = recording.Play(ctx, opts)
-	stop()
-	if ended := <-done; err == nil {
-		err = ended
-	}
-	if err == nil {
-		err = failed
-	}
-	if err != nil {
+	failed := context.Cause(ctx)
+	stop(nil)
+	if err := cmp.Or(failed, err, <-done); err != nil {
 		return nil, err
 	}
 	return replay.Read(&file)

@@ -46,7 +46,7 @@ there is no answer.`,
 	}
 	f.register(cmd.Flags())
 	cmd.Flags().StringVar(&to, "private", "", "send only to this `name`; needs NAME@")
-	return cmd
+	return abandonable(cmd)
 }
 
 // sendLines sends each line after the server has accepted the previous one.

@@ -45,7 +45,7 @@ Without a SUM it reads them from standard input, one per line.`,
 	cmd.Flags().DurationVar(&opts.Timeout, "timeout", opts.Timeout, "time to wait for an answer")
 	cmd.Flags().DurationVar(&opts.Pause, "pause", opts.Pause, "pause in the middle of --demo")
 	cmd.Flags().BoolVar(&demo, "demo", false, "run the assignment's conversation and explain each step")
-	return cmd
+	return abandonable(cmd)
 }
 
 // sumError distinguishes mistakes of the user and of the server. If there is no

@@ -47,7 +47,12 @@ Wireshark itself, pipe --pcapng - into wireshark -k -i -`,
   parley tap --to 127.0.0.1:1300 --pcapng talk.pcapng
   parley tap --read talk.pcapng --hide users`,
 		Args: takes(0),
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), w) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.read != "" { // it drops no lines, so it waits for its output
+				return orAbandon(cmd.Context(), func() error { return f.run(cmd.Context(), w) })
+			}
+			return f.run(cmd.Context(), w)
+		},
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
