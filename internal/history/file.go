@@ -53,6 +53,8 @@ type file struct {
 	write *sql.DB  // one connection
 	read  *sql.DB
 	hurry atomic.Bool // changes do not wait for other programs, nor for a disk that hangs
+	// followed says that the file has moved, and that its log has had nothing of ours since.
+	followed atomic.Bool
 	// asking is full while somebody asks the disk for an answer.
 	asking chan struct{}
 }
@@ -217,6 +219,7 @@ func (f *file) try(do func(*sql.Tx) error) error {
 		_ = tx.Rollback() // on a full disk SQLite has done it
 		return err
 	}
+	defer f.followed.Store(false)
 	return tx.Commit()
 }
 
@@ -253,6 +256,11 @@ func (f *file) emptyLog() (empty bool, err error) {
 	if all, err := f.copyLog(); err != nil || !all {
 		return false, err
 	}
+	return f.truncateLog()
+}
+
+// truncateLog is emptyLog in one step.
+func (f *file) truncateLog() (empty bool, err error) {
 	var busy, pages, copied int
 	err = f.write.QueryRow("PRAGMA wal_checkpoint(TRUNCATE)").Scan(&busy, &pages, &copied)
 	return err == nil && busy == 0, err

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -351,4 +352,37 @@ func TestGrowthIsNotDamage(t *testing.T) {
 	stop()
 	watchers.Wait()
 	must(t, m.h.Disk().Err)
+}
+
+// The same holds if the server is killed, and the old file has all messages.
+//
+// Rules: X-4
+func TestReplacementSurvivesAKill(t *testing.T) {
+	file, backup := newFile(t), stored(t, "from the backup")
+	want := exported(t, backup)
+	open(t, history.Options{File: file}).say("one", "two").Stored()
+	must(t, errors.Join(os.Rename(file, file+".old"), os.Rename(backup, file)))
+	awaitSmallLog(t, file, 0)
+	left := t.TempDir() // what a kill would leave
+	must(t, os.CopyFS(left, os.DirFS(filepath.Dir(file))))
+	file = filepath.Join(left, filepath.Base(file))
+	if got, old := exported(t, file), exported(t, file+".old"); !slices.Equal(got, want) || len(old) != 2 {
+		t.Errorf("the new file has %v, and the old one %v", got, old)
+	}
+}
+
+// A new file has no lock, but it would share SQLite's log with the server that still runs.
+func TestReplacementWaitsForTheOldServer(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("elsewhere the lock goes by name")
+	}
+	file := newFile(t)
+	open(t, history.Options{File: file}).say("one").Stored()
+	must(t, os.Rename(stored(t, "from the backup"), file))
+	if got := inAnotherProcess(t, file); !strings.Contains(got, "another server") {
+		t.Errorf("a second server: %s", got)
+	}
+	if _, err := history.Erase(t.Context(), file, "alice"); err == nil || !strings.Contains(err.Error(), "replaced") {
+		t.Errorf("erase: %v", err)
+	}
 }

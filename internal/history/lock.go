@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -31,6 +32,9 @@ const lockByName = runtime.GOOS != "linux"
 // files next to it.
 func newLock(name string) (*lock, error) {
 	const private = 0o600
+	if isHeld(name, "-wal") {
+		return nil, ErrInUse
+	}
 	_, missing := os.Stat(name)
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, private)
 	if missing != nil && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)) {
@@ -60,22 +64,40 @@ func newLock(name string) (*lock, error) {
 // release unlocks the file. SQLite must have closed it by then.
 func (l *lock) release() { _ = l.file.Close() } // nothing was written
 
-// inUseElsewhere reports whether a server uses a file under another name. SQLite looks
-// for its log of changes next to the name that it gets. With two names it would miss
-// changes and overwrite them.
-func inUseElsewhere(name string) bool {
-	name, err := realName(name)
-	if err != nil || lockByName {
+// lockLog locks SQLite's log of changes until the file is closed. If somebody replaces the file,
+// this lock stays with the name.
+func (f *file) lockLog() error {
+	if lockByName {
+		return nil
+	}
+	return tryLock(f.log)
+}
+
+// isHeld reports whether a server has locked one of the [parts] of a history file.
+func isHeld(name, part string) bool {
+	if lockByName {
 		return false
 	}
-	if hasLog(name) {
-		return false // a server's log is next to the name that it uses
+	target, _ := realName(name) // the log may be there without the file
+	file, err := os.OpenFile(cmp.Or(target, name)+part, os.O_RDWR, 0)
+	if err != nil {
+		return false
 	}
-	l, err := newLock(name)
-	if err == nil {
-		l.release()
+	defer file.Close()
+	return errors.Is(tryLock(file), ErrInUse)
+}
+
+// checkName returns an error if a server uses a file without the log of changes next to this name,
+// or that log without the file. SQLite would miss changes, or mix those of two files.
+func checkName(name string) error {
+	target, _ := realName(name)
+	switch held := isHeld(name, ""); {
+	case held && !hasLog(target):
+		return errors.New("a server uses this file by another name: use that one")
+	case !held && isHeld(name, "-wal"):
+		return errors.New("it was moved or replaced while a server uses it: stop that server first")
 	}
-	return errors.Is(err, ErrInUse)
+	return nil
 }
 
 // realName is the name of a file without links.

@@ -126,7 +126,7 @@ func (l *Log) open() (err error) {
 		return err
 	}
 	l.archive = l.file
-	for _, step := range []func() error{l.file.check, l.load, l.watch} {
+	for _, step := range []func() error{l.file.lockLog, l.file.check, l.load, l.watch} {
 		if err := step(); err != nil {
 			_ = l.file.close() // the first error says more
 			l.lock.release()

@@ -181,10 +181,11 @@ func changing(name string, do func(*file) error) error {
 
 // operating does an operator's work on a file, and names the file in errors.
 func operating(name string, work func() error) error {
-	if inUseElsewhere(name) {
-		return fmt.Errorf("history file %s: a server uses this file by another name: use that one", name)
+	err := checkName(name)
+	if err == nil {
+		err = work()
 	}
-	if err := work(); err != nil {
+	if err != nil {
 		return fmt.Errorf("history file %s: %w", name, err)
 	}
 	return nil

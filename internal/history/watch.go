@@ -59,6 +59,19 @@ func (l *Log) present() error {
 	return nil
 }
 
+// followMove empties SQLite's log of changes into a file that was moved or replaced. The log stays
+// behind: the next server would delete it, or apply it to another file of this name. Once is
+// enough, and later the log may have changes that sqlite3 has made to that other file.
+func (l *Log) followMove() {
+	if info, _ := os.Stat(l.lock.name); os.SameFile(info, l.lock.held) {
+		l.file.followed.Store(false)
+	} else if l.file.awaitDisk(closeTime) == nil && !l.file.followed.Swap(true) {
+		if empty, _ := l.file.truncateLog(); !empty {
+			l.file.followed.Store(false)
+		}
+	}
+}
+
 // guarded connects to a file only while it is present. SQLite goes by names: it would use our log of
 // changes with another file, or create an empty file and delete the log.
 type guarded struct {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"os"
 	"time"
 )
 
@@ -54,6 +53,7 @@ func (l *Log) run() {
 	for {
 		select {
 		case <-retry.C:
+			l.followMove()
 			l.retry()
 		case <-l.wake:
 			l.commit()
@@ -223,11 +223,7 @@ func (l *Log) Close(ctx context.Context) {
 		_ = l.storeGap()
 	}
 	if err == nil { // else the next start does what is left
-		if info, _ := os.Stat(l.lock.name); !os.SameFile(info, l.lock.held) {
-			// SQLite would leave the newest messages in its log of changes, which stays behind. The next
-			// server would delete that log, or apply it to another file of this name.
-			_, _ = l.file.write.Exec("PRAGMA wal_checkpoint(TRUNCATE)")
-		}
+		l.followMove()
 		err = l.file.close()
 	}
 	if err != nil {
