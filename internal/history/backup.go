@@ -73,8 +73,8 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 // replace puts a copy of the history file from in the place of name. finish may change the
 // copy before that.
 func replace(ctx context.Context, name, from string, finish func(draft *os.File) error) (messages int64, err error) {
-	if old, err := os.Stat(name); err == nil && !old.Mode().IsRegular() {
-		return 0, fmt.Errorf("%s is not a regular file: give the name of a file", name)
+	if err := replaceable(name); err != nil {
+		return 0, err
 	}
 	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+unfinished+"*")
 	if err != nil {
@@ -94,6 +94,14 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 		return 0, err
 	}
 	return messages, syncFolder(filepath.Dir(name))
+}
+
+// replaceable returns an error unless name is missing or a regular file.
+func replaceable(name string) error {
+	if old, err := os.Lstat(name); err == nil && !old.Mode().IsRegular() {
+		return fmt.Errorf("%s is not a regular file: give the name of a file, not of a link or a folder", name)
+	}
+	return nil
 }
 
 // copyChecked copies a history file into an empty file, and checks all of the copy.
@@ -178,7 +186,7 @@ func (l *Log) BackedUp() int64 { return l.backedUp.Load() }
 func (l *Log) backUp() {
 	removeUnfinished(l.opts.Backup)
 	var pause time.Duration
-	if info, err := os.Stat(l.opts.Backup); err == nil && info.Mode().IsRegular() && !isPartOf(l.lock.name, l.opts.Backup) {
+	if info, err := os.Lstat(l.opts.Backup); err == nil && info.Mode().IsRegular() && !isPartOf(l.lock.name, l.opts.Backup) {
 		pause = l.opts.BackupEvery - max(time.Since(info.ModTime()), 0)
 		l.backedUp.Store(info.ModTime().Unix())
 	}
@@ -210,7 +218,7 @@ func removeUnfinished(name string) {
 
 func (l *Log) backUpNow() error {
 	began := time.Now()
-	if err := errors.Join(l.present(), l.file.awaitDisk(closeTime)); err != nil {
+	if err := errors.Join(l.present(), l.file.awaitDisk(closeTime), replaceable(l.opts.Backup)); err != nil {
 		return err
 	}
 	if err := l.preserveBackup(); err != nil {

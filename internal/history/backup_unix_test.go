@@ -5,9 +5,11 @@ package history_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"parley/internal/history"
 )
@@ -39,4 +41,15 @@ func TestRestoreChangesNoModeThroughALink(t *testing.T) {
 	if must(t, err); !swapped || info.Mode() != 0o600 {
 		t.Errorf("link in place: %v; its target has mode %v", swapped, info.Mode())
 	}
+}
+
+// A link may lead to another disk. A backup in its place would silently stay on this one.
+func TestBackupReplacesNoLink(t *testing.T) {
+	file, link, log := newFile(t), newFile(t), make(firstLines, 10)
+	must(t, os.Symlink(stored(t, "of another history"), link))
+	open(t, history.Options{File: file, Backup: link, BackupEvery: time.Hour, Log: slog.New(slog.NewTextHandler(log, nil))})
+	if _, err := history.Backup(t.Context(), file, link); err == nil {
+		t.Fatal("the backup has replaced the link")
+	}
+	log.await(t, "not a regular file")
 }
