@@ -170,7 +170,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	if err != nil {
 		return f.explain(err)
 	}
-	op := &operator{w: w, server: srv, log: f.logger(log, slog.LevelInfo), level: level, stop: ctx.Done(), values: f.values()}
+	op := &operator{w: w, server: srv, log: f.logger(log, slog.LevelInfo), level: level, life: ctx, values: f.values()}
 	stopControl, err := op.listen(f)
 	if err != nil {
 		srv.Close()

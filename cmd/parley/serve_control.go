@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"maps"
@@ -56,7 +57,7 @@ type operator struct {
 	server *server.Server
 	log    *slog.Logger // ignores level, so that no act goes unrecorded
 	level  *slog.LevelVar
-	stop   <-chan struct{} // closed when the server is to stop
+	life   context.Context //nolint:containedctx // it ends when the server is to stop
 
 	mu     sync.Mutex        // held during a command
 	values map[string]string // the settings in effect
@@ -116,15 +117,17 @@ func (o *operator) record(r control.Request, reply control.Reply) {
 
 // reload reads all sources of settings as a start does, and applies what it can.
 func (o *operator) reload() (reply control.Reply, err error) {
+	ctx, cancel := context.WithTimeoutCause(o.life, readTime, errSlowFiles)
+	defer cancel()
 	var f serveFlags
 	f.settings.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
 	for _, group := range f.groups() {
 		f.settings.flags.AddFlagSet(group)
 	}
-	if err := errors.Join(f.settings.flags.Parse(o.w.args), o.read(&f)); err != nil {
+	if err := errors.Join(f.settings.flags.Parse(o.w.args), o.read(ctx, &f)); err != nil {
 		return reply, err
 	}
-	renewed, err := o.server.Reload(f.opts)
+	renewed, err := o.server.Reload(ctx, f.opts)
 	if err != nil {
 		return reply, f.explain(err)
 	}
@@ -138,17 +141,17 @@ func (o *operator) reload() (reply control.Reply, err error) {
 // readTime is how long a reload waits for its files. Other commands wait behind it.
 const readTime = 20 * time.Second
 
+var errSlowFiles = errors.New("reading the settings takes too long: they and the files that they name must be regular files on a working disk")
+
 // read completes f. It cannot cancel the read of a pipe or a network disk, so it may abandon that.
-func (o *operator) read(f *serveFlags) error {
+func (o *operator) read(ctx context.Context, f *serveFlags) error {
 	result := make(chan error, 1)
 	go func() { result <- f.read(o.w.environ) }()
 	select {
 	case err := <-result:
 		return err
-	case <-o.stop:
-		return errors.New("the server is stopping")
-	case <-time.After(readTime):
-		return errors.New("reading the settings takes too long: use regular files for --config, --access-token and --jokes")
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }
 

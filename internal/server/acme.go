@@ -81,25 +81,21 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 // false if stop comes first. An order cannot be cancelled, but ends within five minutes.
 func (c *certificate) obtain(manager *autocert.Manager, host string, stop <-chan struct{}) bool {
 	var pair *tls.Certificate
-	result := make(chan error, 1)
-	go func() {
-		var err error
+	var err error
+	order := func() {
 		ecdsa := []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256} // else the key would be RSA
 		pair, err = manager.GetCertificate(&tls.ClientHelloInfo{ServerName: host, CipherSuites: ecdsa})
-		result <- err
-	}()
-	select {
-	case <-stop:
-		return false
-	case err := <-result:
-		if err != nil {
-			c.log.Error("no certificate from the authority: check that port 443 of the host leads to --web or --tls-listen",
-				"host", host, "error", err, "retry_in", askAgain)
-		} else if old := c.current.Swap(pair); old == nil || !old.Leaf.Equal(pair.Leaf) {
-			c.log.Info("new certificate", "names", pair.Leaf.DNSNames, "expires", pair.Leaf.NotAfter)
-		}
-		return true
 	}
+	if !finishes(stop, order) {
+		return false
+	}
+	if err != nil {
+		c.log.Error("no certificate from the authority: check that port 443 of the host leads to --web or --tls-listen",
+			"host", host, "error", err, "retry_in", askAgain)
+	} else if old := c.current.Swap(pair); old == nil || !old.Leaf.Equal(pair.Leaf) {
+		c.log.Info("new certificate", "names", pair.Leaf.DNSNames, "expires", pair.Leaf.NotAfter)
+	}
+	return true
 }
 
 // writable creates a private folder if it is missing, and tries to create a file in it.

@@ -26,7 +26,7 @@ type certificate struct {
 	current           atomic.Pointer[tls.Certificate]
 	signing           chan struct{} // the places of handshakes that are signed now
 
-	// Owned by the goroutine in watch.
+	// Owned by look.
 	seen [2]string // the contents of the files, because modification times may be unreliable
 }
 
@@ -74,8 +74,26 @@ func (c *certificate) watch(stop <-chan struct{}) {
 		case <-stop:
 			return
 		case <-ticker.C:
-			c.look()
+			if !finishes(stop, c.look) {
+				return
+			}
 		}
+	}
+}
+
+// finishes runs work that cannot be cancelled, such as a read from a network disk. If stop comes
+// first, it abandons the work and returns false.
+func finishes(stop <-chan struct{}, work func()) bool {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		work()
+	}()
+	select {
+	case <-done:
+		return true
+	case <-stop:
+		return false
 	}
 }
 

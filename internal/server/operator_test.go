@@ -92,7 +92,7 @@ func TestBanOfAnAddress(t *testing.T) {
 
 func reload(t *testing.T, srv *server.Server, opts server.Options) (renewed bool) {
 	t.Helper()
-	renewed, err := srv.Reload(opts)
+	renewed, err := srv.Reload(t.Context(), opts)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -103,7 +103,7 @@ func TestOthersCannotNameAClient(t *testing.T) {
 func TestTrustedProxy(t *testing.T) {
 	opts, _ := behindProxy(t)
 	srv, addrs := start(t, opts)
-	if _, err := srv.Reload(opts); err != nil {
+	if _, err := srv.Reload(t.Context(), opts); err != nil {
 		t.Fatal(err)
 	}
 	for range 10 { // more than one address may have

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"bytes"
+	"context"
 
 	"parley/internal/session"
 	"parley/proto"
@@ -15,17 +15,15 @@ var Reloadable = []string{
 
 // Reload applies the [Reloadable] options, and reads the certificate's files again. It disconnects
 // clients whose address is no longer allowed, and reports whether the certificate is new. After an
-// error, which is an [*OptionError], nothing has changed.
-func (s *Server) Reload(opts Options) (renewed bool, err error) {
-	if err := opts.Validate(); err != nil {
-		return false, err
+// error, nothing has changed. It is an [*OptionError], or the cause of ctx if files take too long.
+func (s *Server) Reload(ctx context.Context, opts Options) (renewed bool, _ error) {
+	before := s.Certificate()
+	var err error
+	if !finishes(ctx.Done(), func() { err = s.readFiles(opts) }) {
+		return false, context.Cause(ctx)
 	}
-	if c := s.certificate; c != nil && c.certFile != "" {
-		before := c.current.Load()
-		if err := c.load(); err != nil {
-			return false, &OptionError{"tls-cert", err.Error()}
-		}
-		renewed = !bytes.Equal(before.Leaf.Raw, c.current.Load().Leaf.Raw)
+	if err != nil {
+		return false, err
 	}
 	s.loop.Do(func() {
 		s.gate.set(s.maxConns(opts.MaxConns), opts.Admission)
@@ -39,7 +37,20 @@ func (s *Server) Reload(opts Options) (renewed bool, err error) {
 			p.Touch() // its deadline may be earlier now
 		}
 	})
-	return renewed, nil
+	return !before.Equal(s.Certificate()), nil
+}
+
+// readFiles is the part of Reload that may wait for a disk.
+func (s *Server) readFiles(opts Options) error {
+	if err := opts.Validate(); err != nil {
+		return err
+	}
+	if c := s.certificate; c != nil && c.certFile != "" {
+		if err := c.load(); err != nil {
+			return &OptionError{"tls-cert", err.Error()}
+		}
+	}
+	return nil
 }
 
 // reload changes the options that the sessions of a service share. The loop calls it.
