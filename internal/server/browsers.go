@@ -27,6 +27,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.opts.IdleTimeout = 0 // pings find vanished peers, and a pong counts as life (P-70)
 	svc.opts.Transport = web.MaxHeld
 	svc.visits = newGate(s.maxVisits, opts.forPage(s.proxies.HTTP))
+	svc.downloads = newGate(0, opts.forPage(nil))
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -108,7 +109,7 @@ type visitorKey struct{}
 // trustProxies gives each connection of an HTTP server the client of its present request. A proxy
 // uses one connection for many clients, until that becomes a WebSocket.
 func (svc *service) trustProxies() {
-	s, next := svc.server, svc.http.Handler
+	s, next := svc.server, svc.limitDownloads(svc.http.Handler)
 	var warned sync.Once
 	svc.http.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {
 		return context.WithValue(ctx, visitorKey{}, visitorOf(nc))
@@ -119,6 +120,7 @@ func (svc *service) trustProxies() {
 		switch peer := remoteOf(v); {
 		case !web.IsForwarded(r.Header):
 		case s.proxies.HTTP.Contains(peer.Addr()):
+			ignoreBody(w, r)
 			client, err := web.ClientOf(r.Header, s.proxies.HTTP.Contains)
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusBadRequest)
@@ -134,6 +136,33 @@ func (svc *service) trustProxies() {
 			s.tellRefusal(svc, remote, notAllowed)
 			http.Error(w, "address not allowed", http.StatusForbidden)
 			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// ignoreBody ends a connection after the answer if the request has a body. No page needs one, and a
+// client that withholds it would occupy a connection of the proxy.
+func ignoreBody(w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength != 0 {
+		w.Header().Set("Connection", "close")
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now())
+	}
+}
+
+// limitDownloads counts a download through a proxy as a connection of its client. Other answers fit
+// into the kernel's buffer, so a slow client cannot prolong them.
+func (svc *service) limitDownloads(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		client, ok := r.Context().Value(visitorKey{}).(*visitor).client.(forwarded)
+		if ok && strings.HasPrefix(r.URL.Path, "/get/") {
+			at := svc.downloads.enter(client.Addr(), false)
+			defer at.leave()
+			if !at.taken {
+				svc.server.tellRefusal(svc, client.AddrPort, at.limit)
+				http.Error(w, "too many downloads from your address; try again later", http.StatusServiceUnavailable)
+				return
+			}
 		}
 		next.ServeHTTP(w, r)
 	})

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -160,5 +161,36 @@ func TestTokenBehindProxy(t *testing.T) {
 	io.WriteString(secure, "token "+token+"\n")
 	if got, err := bufio.NewReader(secure).ReadString('\n'); got != "tokenok\n" {
 		t.Errorf("over TLS: %q, %v", got, err)
+	}
+}
+
+// A proxy may open any number of connections, so its clients must not hold them for long.
+//
+// Rules: P-72
+func TestSlowRequestsBehindProxy(t *testing.T) {
+	opts, _ := behindProxy(t)
+	opts.Downloads, opts.WriteTimeout = t.TempDir(), time.Hour
+	os.WriteFile(filepath.Join(opts.Downloads, "SHA256SUMS"), make([]byte, 16<<20), 0o600)
+	_, addrs := start(t, opts)
+	get := func(path, client, want string) *peer {
+		t.Helper()
+		p := dial(t, addrs["web"])
+		if got := p.ask("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: " + client + "\r\n\r"); !strings.Contains(got, want) {
+			t.Errorf("%s for %q: %s, want %s", path, client, got, want)
+		}
+		return p
+	}
+	for range 8 {
+		get("/get/SHA256SUMS", "192.0.2.1", "200")
+		io.Copy(io.Discard, get("/get/none", "192.0.2.2\r\nConnection: close", "404"))
+	}
+	get("/get/SHA256SUMS", "192.0.2.1", "503")
+	get("/get/SHA256SUMS", "192.0.2.2", "200")
+	get("/", "192.0.2.1", "200")
+
+	began := time.Now()
+	io.Copy(io.Discard, get("/", "192.0.2.1\r\nContent-Length: 1", "200"))
+	if took := time.Since(began); took > 9*time.Second {
+		t.Errorf("the server has waited %v for a body", took)
 	}
 }

@@ -66,5 +66,6 @@ func (svc *service) reload(opts Options) {
 		o.IdleTimeout = opts.IdleTimeout
 	} else {
 		svc.visits.set(svc.server.maxVisits, opts.forPage(svc.server.proxies.HTTP))
+		svc.downloads.set(0, opts.forPage(nil))
 	}
 }

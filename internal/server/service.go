@@ -39,11 +39,12 @@ type service struct {
 
 	// A connection is a session and has a place at the gate of all sessions. An HTTP
 	// connection has a place at its own gate until it becomes a WebSocket session.
-	opts    session.Options
-	open    func(v visit) peer // nil if there are no sessions
-	http    *http.Server       // nil for connections that speak lines
-	visits  *gate              // for HTTP connections
-	private bool               // only for administrators
+	opts      session.Options
+	open      func(v visit) peer // nil if there are no sessions
+	http      *http.Server       // nil for connections that speak lines
+	visits    *gate              // for HTTP connections
+	downloads *gate              // for downloads through a proxy
+	private   bool               // only for administrators
 
 	listener  *wire.Listener
 	accepting sync.WaitGroup
