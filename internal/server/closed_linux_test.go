@@ -111,7 +111,7 @@ func TestUnreadOutputLeavesTheKernel(t *testing.T) {
 //
 // Rules: P-10, P-72, P-73
 func TestUnreadOutputKeepsAPlace(t *testing.T) {
-	const closing = 32
+	const closing = 16
 	opts := options()
 	opts.Admission, opts.PeerTimeout = server.Admission{MaxConnsPerIP: 2}, time.Hour
 	srv, addrs := start(t, opts)

@@ -119,11 +119,11 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	return p
 }
 
-// overstay counts a closed connection that still uses the kernel's memory. If too many are
-// closing, it takes a place, whatever the limits are: the connection is about to return one.
+// overstay counts a closed connection that still uses the kernel's memory. That may last long, so
+// half of maxClosing is reserved for others. Beyond that it takes a place, whatever the limits are.
 func (g *gate) overstay(ip netip.Addr) *place {
 	p := &place{gate: g, ip: ip}
-	if !p.part() {
+	if !p.partBelow(maxClosing / 2) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		p.take()
@@ -144,10 +144,12 @@ func (p *place) take() {
 // part returns the place before the peer can see EOF, because the peer may connect
 // again at once. If too many connections are closing without a place, part reports
 // false and the connection keeps its place.
-func (p *place) part() bool {
+func (p *place) part() bool { return p.partBelow(maxClosing) }
+
+func (p *place) partBelow(limit int) bool {
 	p.gate.mu.Lock()
 	defer p.gate.mu.Unlock()
-	if !p.closing && p.gate.closing < maxClosing {
+	if !p.closing && p.gate.closing < limit {
 		p.closing = true
 		p.gate.closing++
 		p.giveBack()

@@ -54,3 +54,16 @@ func TestTokenNeedsTLS(t *testing.T) {
 		}
 	}
 }
+
+// Unread output stays for long. Other connections still end in order meanwhile.
+//
+// Rules: P-15, P-72
+func TestTailsLeaveRoomForClosing(t *testing.T) {
+	g := newGate(1, Admission{})
+	for range maxClosing {
+		g.overstay(netip.Addr{})
+	}
+	if next := g.enter(netip.Addr{}, false); !next.part() {
+		t.Error("the next connection cannot close in order")
+	}
+}
