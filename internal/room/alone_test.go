@@ -2,6 +2,7 @@ package room_test
 
 import (
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 	"weak"
@@ -45,6 +46,34 @@ func TestSettledSendersAreForgotten(t *testing.T) {
 		if m.Value() != nil {
 			t.Errorf("member %d is still held", i)
 		}
+	}
+	runtime.KeepAlive(r)
+}
+
+// Until then it holds them, but they count nowhere. So they must not hold their input or inbox.
+//
+// Rules: P-74
+func TestDepartedSendersHoldLittle(t *testing.T) {
+	const senders = 200
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	now, long := time.Unix(0, 0), strings.Repeat("x", 16_000)
+	opts := &session.Options{Limits: session.Limits{MaxLine: proto.MaxLine}, InboxLimit: 10, InboxBytes: 1 << 20}
+	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(slowDisk))
+	before := heap()
+	for range senders {
+		m := new(room.Member)
+		m.Join(r, conn{}, opts, new(session.Stats))
+		m.Receive(now, []byte("login amy\nsync\nstamp\nmsg hi\nprivmsg amy "+long+"\n"+long))
+		m.Lost(now)
+		m.Closing()
+	}
+	if each := (heap() - before) / senders; each > len(long)/2 {
+		t.Errorf("each holds %d bytes", each)
 	}
 	runtime.KeepAlive(r)
 }

@@ -135,6 +135,7 @@ func (m *Member) Broken(now time.Time) {
 func (m *Member) Closing() {
 	m.query.cancel()
 	m.room.drop(m)
+	m.Release()
 }
 
 // replied handles a reply that did not come at once.

@@ -148,6 +148,14 @@ func (s *Session) Stop(now time.Time, r Reason) {
 	}
 }
 
+// Release frees the input and the inbox of a session that has ended. A room may still hold it until
+// the disk or the cluster answers, but its memory counts nowhere then (P-74).
+func (s *Session) Release() {
+	s.lines.Drop()
+	s.inbox, s.aside = nil, 0
+	s.account()
+}
+
 // Depart ends the membership.
 func (s *Session) Depart() bool {
 	_, ok := s.room.Ask(Ask{Kind: Leave})
