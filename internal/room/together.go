@@ -42,7 +42,9 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 		r.settle(m, func() { m.turn(a.Verb) })
 		return reply, false
 	case a.Kind == session.Leave:
-		m.away++
+		if m.away++; m.State() >= session.Draining {
+			r.drop(m)
+		}
 		return reply, m.away == 1 && r.leave(m) // else it leaves after the cluster's reply
 	}
 	m.away++

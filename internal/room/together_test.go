@@ -8,6 +8,7 @@ import (
 	"parley/internal/hub"
 	"parley/internal/room"
 	"parley/internal/session"
+	"parley/proto"
 )
 
 // nodes is a cluster with a single member. It records requests to wait, and replies
@@ -15,6 +16,7 @@ import (
 type nodes struct {
 	room.Cluster
 	waited  string
+	dropped bool
 	replies []func()
 }
 
@@ -55,5 +57,25 @@ func TestOneReadWaitsOnce(t *testing.T) {
 	}
 	if want := "names true, names true, messages, names false, names false, "; n.waited != want {
 		t.Errorf("it waited for %q, want %q", n.waited, want)
+	}
+}
+
+// Publish never replies.
+func (*nodes) Publish(*hub.Member, *hub.Block, func(int)) {}
+
+// Drop records the end of deliveries.
+func (n *nodes) Drop(*hub.Member) { n.dropped = true }
+
+// A session that has ended discards private messages. Nobody may get an acknowledgement for one
+// while the session still waits for the cluster.
+//
+// Rules: P-11, P-51
+func TestEndedMemberIsNotARecipient(t *testing.T) {
+	n := new(nodes)
+	var m room.Member
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Receive(time.Now(), []byte("msg hi\n"))
+	if m.Expel(session.Kicked, proto.CmdKicked); !n.dropped {
+		t.Error("the cluster still delivers to it")
 	}
 }
