@@ -377,13 +377,18 @@ func TestLastMessageDeleted(t *testing.T) {
 	}
 }
 
-// Messages that the stream drops while a node is partitioned are a gap there.
+// Messages that the stream drops before a node gets them are a gap there, with or without a partition.
 //
 // Rules: X-7
 func TestStreamDropsWhileApart(t *testing.T) {
+	t.Run("partitioned", func(t *testing.T) { streamDropsWhileApart(t, 100*time.Millisecond) })
+	t.Run("briefly", func(t *testing.T) { streamDropsWhileApart(t, time.Minute) })
+}
+
+func streamDropsWhileApart(t *testing.T, grace time.Duration) {
 	nats := startNATS(t, t.TempDir(), 0)
 	wire := newCable(t, nats)
-	keep := cluster.Options{Node: "one", Grace: 100 * time.Millisecond}
+	keep := cluster.Options{Node: "one", Grace: grace}
 	keep.Retention.Lines = 5
 	one := open(t, nats, keep)
 	keep.Node, keep.URLs = "two", wire.url()
@@ -393,7 +398,7 @@ func TestStreamDropsWhileApart(t *testing.T) {
 	settle(two)
 	last := two.History().Newest()
 	wire.cut()
-	eventually(t, "two is apart", func() bool { return two.Partitioned() != nil })
+	eventually(t, "two is apart", func() bool { return grace > time.Second || two.Partitioned() != nil })
 	for i := range 10 {
 		a.says(fmt.Sprint(i))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -29,13 +30,15 @@ type pendingBlock struct {
 	from  *hub.Member
 	since time.Time
 	reply func(n int)
+
+	returned atomic.Bool // the log has brought it back
 }
 
 // Publish delivers b to all members of all nodes except from, and replies with their number
 // (P-50). It replies when the log has brought the block back, so the answer comes after the
 // effect (P-84). While the node is partitioned, only our own members get the block.
 func (r *Room) Publish(from *hub.Member, b *hub.Block, reply func(n int)) {
-	own, wire := &pendingBlock{b, from, time.Now(), reply}, b.Wire()
+	own, wire := &pendingBlock{Block: b, from: from, since: time.Now(), reply: reply}, b.Wire()
 	l := r.live()
 	if l == nil {
 		r.publishLocally(own)
@@ -44,8 +47,22 @@ func (r *Room) Publish(from *hub.Member, b *hub.Block, reply func(n int)) {
 	r.count++
 	id := r.ownPrefix() + strconv.FormatUint(r.count, 36)
 	r.pending[id] = own
-	l.running.Go(func() {
-		_, _ = l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
+	l.running.Go(func() { l.publish(Entry{ID: id, Value: wire}, own) })
+}
+
+// publish appends a block to the log. If the log drops it before this node has read that far, our
+// members get it without an ID. If the link ends first, see publishPending.
+func (l *link) publish(e Entry, own *pendingBlock) {
+	r := l.room
+	sequence, err := l.append(Messages, e)
+	if err != nil || l.await(&r.delivered, sequence) != nil || own.returned.Load() {
+		return
+	}
+	r.opts.Do(func() {
+		if r.pending[e.ID] == own {
+			delete(r.pending, e.ID)
+			r.publishLocally(own)
+		}
 	})
 }
 
@@ -79,10 +96,14 @@ func (l *link) deliver(e Entry) (backlog int) {
 		r.latest = e.Time
 	}
 	at := proto.Stamp{ID: idOf(r.base, e.Sequence), Time: r.latest.UTC().Format(proto.TimeLayout)}
+	if e.Sequence > r.delivered.now()+1 { // the log has dropped what our members have missed
+		r.history.Start(at.ID)
+	}
 	b, from, n := hub.NewBlock(e.Value, countLines(e.Value)), (*hub.Member)(nil), 0
 	own := r.pending[e.ID]
 	if own != nil {
 		b, from = own.Block, own.from
+		own.returned.Store(true)
 		delete(r.pending, e.ID)
 	}
 	switch {

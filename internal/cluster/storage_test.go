@@ -1,13 +1,17 @@
 package cluster_test
 
 import (
+	"context"
+	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
 
 	"parley/internal/cluster"
+	"parley/internal/hub"
 	"parley/proto"
 )
 
@@ -47,4 +51,44 @@ func TestShortRetention(t *testing.T) {
 	for _, opts.Retention.For = range []time.Duration{40 * time.Second, 30 * time.Second} {
 		open(t, nats, opts).Close()
 	}
+}
+
+// laggard follows the log of messages only when the test allows it.
+type laggard struct {
+	cluster.NATS
+	allowed <-chan struct{}
+}
+
+func (l laggard) Follow(ctx context.Context, from cluster.Log, sequence uint64) (<-chan cluster.Entry, error) {
+	if from == cluster.Messages {
+		<-l.allowed
+	}
+	return l.NATS.Follow(ctx, from, sequence)
+}
+
+// The log drops a message before the node of its sender has read it. The sender still gets an
+// answer.
+//
+// Rules: P-43
+func TestStreamDropsWhileBehind(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1}
+	opts.Retention.Lines = 1
+	quick := join(t, open(t, nats, opts))
+	held, allow := context.WithCancel(t.Context())
+	defer allow()
+	opts.Log = slog.New(slog.DiscardHandler)
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return laggard{conn, held.Done()}, err
+	}
+	slow := open(t, nats, opts)
+	sender, answered := join(t, slow), new(atomic.Bool)
+	slow.Do(func() {
+		slow.Publish(sender.in, hub.NewBlock([]byte("msg amy first\n"), 1), func(int) { answered.Store(true) })
+	})
+	quick.hears("msg amy first")
+	quick.says("second")
+	allow()
+	eventually(t, "the sender has an answer", answered.Load)
 }
