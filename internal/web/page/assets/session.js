@@ -15,6 +15,9 @@ const pageSize = 100;
 /** After this many blocks of missed messages, the others load only when the user scrolls up. */
 const maxBlocks = 5;
 
+/** Milliseconds until the next request for older messages, if the server has refused one. */
+const refusedPause = 2000;
+
 /** The server's reasons, as users read them. @type {Record<string, string>} */
 const reasons = {
   unauthorized: "not sent: log in to send private messages",
@@ -38,6 +41,7 @@ export class Session {
   /** Public messages that arrive while older ones are still missing (X-8). @type {Line[] | null} */
   #deferred = null;
   #loading = false;
+  #pausing = false;
   #failedLogins = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #loginTimer;
@@ -194,7 +198,8 @@ export class Session {
     }
     const taken = line.text === "username already in use";
     // The server may not have noticed yet that our old connection is lost.
-    if ((taken || line.text === "too many requests") && name === this.wanted && !this.#chat.me.authorized) this.#logInLater();
+    const temporary = taken || line.text === "too many requests" || line.text === "not possible at the moment";
+    if (temporary && name === this.wanted && !this.#chat.me.authorized) this.#logInLater();
     return taken ? "This name is already in use." : `The login failed: ${line.text}.`;
   }
 
@@ -264,19 +269,26 @@ export class Session {
   async loadOlder() {
     const c = this.#chat.room;
     const oldest = c.oldest;
-    if (c.complete || this.#loading || !this.ready) return;
+    if (c.complete || this.#loading || this.#pausing || !this.ready) return;
     this.#loading = true;
     try {
       const { line, block } = await this.#wire.request(oldest ? `history before ${oldest} ${pageSize}` : `history ${pageSize}`);
-      // If the server had no time for this request, or the room was truncated meanwhile,
-      // messages would be missing.
-      if (line.kind !== "block" || c.oldest !== oldest) return;
-      this.#chat.addOlder(block);
+      if (line.kind !== "block") this.#pauseLoading();
+      else if (c.oldest === oldest) this.#chat.addOlder(block); // after a truncation, messages would be missing
     } catch (error) {
       ignoreDisconnect(error);
     } finally {
       this.#loading = false;
     }
+  }
+
+  /** The log asks for older messages in each frame. That would use up the requests of our whole address (P-76). */
+  #pauseLoading() {
+    this.#pausing = true;
+    setTimeout(() => {
+      this.#pausing = false;
+      this.#chat.onchange();
+    }, refusedPause);
   }
 
   /** @param {string} words */

@@ -34,7 +34,7 @@ export function status({ link, ready, wanted, nextLogin }, { me, blocked }, now 
   if (!ready) return { state: "connecting", text: "connecting…", seconds: 0 };
   if (blocked > now) return { state: "blocked", text: "blocked for spam,", seconds: seconds(blocked) };
   if (nextLogin > now)
-    return { state: "claiming", text: `you are ${me.name}; ${wanted} is still in use, next try in`, seconds: seconds(nextLogin) };
+    return { state: "claiming", text: `you are ${me.name}; ${wanted} is not available yet, next try in`, seconds: seconds(nextLogin) };
   if (me.authorized) return { state: "authorized", text: `logged in as ${me.name}`, seconds: 0 };
   return { state: "anonymous", text: `you are ${me.name}${me.sure ? "" : ", most likely"}`, seconds: 0 };
 }

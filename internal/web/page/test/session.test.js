@@ -404,3 +404,23 @@ test("a refused request does not empty the list of people (P-76)", async () => {
   await socket.receive("cmderr too many requests");
   assert.deepEqual(chat.people, ["Anonymous7"]);
 });
+
+test("after a refusal, older messages load only after a pause (P-76)", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  session.loadOlder();
+  await socket.receive("cmderr too many requests");
+  socket.sent = [];
+  chat.onchange = () => session.loadOlder(); // as the log does near its top
+  chat.onchange();
+  assert.deepEqual(socket.sent, []);
+  mock.timers.tick(2000);
+  assert.deepEqual(socket.sent, ["history before 11 100"]);
+});
+
+test("the page logs in again when its node is no longer partitioned (P-27)", async () => {
+  session.wanted = "alice";
+  socket.open();
+  await socket.receive("modeok", "loginerr not possible at the moment", "users Anonymous7", "supported help", "history 0");
+  mock.timers.tick(1000);
+  assert.equal(socket.sent.at(-1), "login alice");
+});
