@@ -53,9 +53,9 @@ func (s *Server) logForeign(header, value, allow string) {
 	if !s.foreignLogged.due() {
 		return
 	}
-	attrs := []any{"header", header, "value", value}
+	attrs := []any{"header", header, "value", excerpt(value)}
 	if allow != "" {
-		attrs = append(attrs, "allow_with", "--web-origin "+allow)
+		attrs = append(attrs, "allow_with", "--web-origin "+excerpt(allow))
 	}
 	s.log.Warn("browser refused: its Host or Origin is not ours", attrs...)
 }

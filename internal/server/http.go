@@ -106,7 +106,10 @@ type httpReports struct {
 
 func (r *httpReports) Write(text []byte) (int, error) {
 	if r.logged.due() {
-		r.log.Info("HTTP reports", "error", strings.TrimSpace(string(text)))
+		r.log.Info("HTTP reports", "error", excerpt(strings.TrimSpace(string(text))))
 	}
 	return len(text), nil
 }
+
+// excerpt shortens a text of a client for the log. Any host name fits.
+func excerpt(text string) string { return text[:min(len(text), 300)] }

@@ -154,3 +154,14 @@ func TestFewAreClosing(t *testing.T) {
 		t.Errorf("at the end there is %d closing, %v", g.closing, g.byIP)
 	}
 }
+
+// A client chooses its Host, and the cipher suites that a failed handshake lists.
+func TestLogQuotesLittle(t *testing.T) {
+	var log strings.Builder
+	s, long := &Server{log: slog.New(slog.NewTextHandler(&log, nil))}, strings.Repeat("x", 8000)
+	s.logForeign("Host", long, long)
+	io.WriteString(&httpReports{log: s.log}, long)
+	if log.Len() > 2000 {
+		t.Errorf("the log has %d bytes", log.Len())
+	}
+}
