@@ -30,7 +30,7 @@ const (
 	heartbeat = time.Second
 	// unused is how long NATS keeps a consumer that nobody reads from.
 	unused = 10 * time.Second
-	// gathered is how many entries may wait for the loop.
+	// gathered is how many entries may wait for the loop at most.
 	gathered = 512
 )
 
@@ -259,11 +259,11 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 	if err != nil {
 		return nil, err
 	}
-	messages, err := consumer.Messages(jetstream.PullHeartbeat(heartbeat))
+	messages, err := consumer.Messages(jetstream.PullHeartbeat(heartbeat), jetstream.PullMaxMessages(n.opts.ahead(from)))
 	if err != nil {
 		return nil, err
 	}
-	entries := make(chan Entry, gathered)
+	entries := make(chan Entry, n.opts.ahead(from))
 	go func() { // the reader of entries waits for its end
 		defer close(entries)
 		defer messages.Stop()

@@ -51,6 +51,11 @@ func (r *Room) Delete(sequence uint64) error {
 	return r.remote().streams[Messages].DeleteMsg(context.Background(), sequence)
 }
 
+// FollowMessages reads the log of messages again from its beginning.
+func (r *Room) FollowMessages(ctx context.Context) (<-chan Entry, error) {
+	return r.remote().Follow(ctx, Messages, 1)
+}
+
 // Consumers is how many read the stream, as NATS counts them.
 func (r *Room) Consumers() int {
 	info, err := r.remote().streams[Messages].Info(context.Background())

@@ -43,7 +43,8 @@ type Options struct {
 	Credentials string            // file of NATS credentials; empty: none
 	CA          string            // PEM file of whom to trust for NATS over TLS; empty: the system's
 
-	MaxBlock int // bytes of the largest block that sessions say; NATS has to take it
+	MaxBlock  int // bytes of the largest block that sessions say; NATS has to take it
+	ReadAhead int // bytes of such blocks that the node fetches before it can use them; 0: no limit
 
 	Lease time.Duration // how long a node that is silent keeps its names; default [DefaultLease], at least 1 s
 	Grace time.Duration // how long no NATS server may be reachable before the node goes on alone
@@ -146,6 +147,14 @@ func forPeople(urls string) string {
 		}
 	}
 	return strings.Join(clean, ",")
+}
+
+// ahead returns how many entries of a log may wait for the loop. As many again wait in the library.
+func (o *Options) ahead(log Log) int {
+	if log == Names || o.ReadAhead == 0 || o.MaxBlock == 0 {
+		return gathered
+	}
+	return min(gathered, max(2, o.ReadAhead/o.MaxBlock/2))
 }
 
 // stream is what a log is called in NATS. Names are a key-value bucket there.

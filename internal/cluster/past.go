@@ -18,7 +18,9 @@ const oneRead = 128
 
 // blocksFor returns how many blocks to read for n messages. The block of the given ID may have
 // none of them.
-func blocksFor(n int) uint64 { return uint64(min(n+1, oneRead)) }
+func (a archive) blocksFor(n int) uint64 {
+	return uint64(min(n+1, oneRead, a.room.opts.ahead(Messages)))
+}
 
 // open begins to read. The result is nil while the node is partitioned.
 func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
@@ -80,7 +82,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 	}
 	var newer []history.Message
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
-		from := max(p.has.First, to-min(to, blocksFor(n))+1)
+		from := max(p.has.First, to-min(to, a.blocksFor(n))+1)
 		if _, err := p.read(from, to, 0, id); err != nil {
 			return nil, err
 		}
@@ -98,7 +100,7 @@ func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message,
 		return nil, err
 	}
 	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < proto.MaxBlock; {
-		if from, err = p.read(from, min(from+blocksFor(n)-1, p.has.Last), id, math.MaxInt64); err != nil {
+		if from, err = p.read(from, min(from+a.blocksFor(n)-1, p.has.Last), id, math.MaxInt64); err != nil {
 			return nil, err
 		}
 	}

@@ -92,3 +92,26 @@ func TestStreamDropsWhileBehind(t *testing.T) {
 	allow()
 	eventually(t, "the sender has an answer", answered.Load)
 }
+
+// A node that is behind leaves the backlog in NATS.
+//
+// Rules: P-74
+func TestBacklogStaysInNATS(t *testing.T) {
+	const size, ahead = 16_000, 10
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, cluster.Options{MaxBlock: size, ReadAhead: ahead * size})
+	a := join(t, one)
+	for range 10 * ahead {
+		a.says(strings.Repeat("x", size))
+	}
+	before, _ := nats.Varz(nil)
+	entries, err := one.FollowMessages(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the node has read ahead", func() bool { return len(entries) == min(cap(entries), 10*ahead) })
+	settle(one)
+	if after, _ := nats.Varz(nil); after.OutBytes-before.OutBytes > 2*ahead*size {
+		t.Errorf("NATS has sent %d bytes", after.OutBytes-before.OutBytes)
+	}
+}

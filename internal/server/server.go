@@ -210,6 +210,7 @@ func (s *Server) takeOver(open func() error) error {
 func (s *Server) openCluster(opts Options) (err error) {
 	opts.Cluster.Log, opts.Cluster.MaxBlock = s.log, session.MaxBlock(opts.MaxLine)
 	opts.Cluster.Memory = historyMemory(opts.MemoryLimit, history.DefaultMemoryBytes)
+	opts.Cluster.ReadAhead = opts.MemoryLimit / 8
 	opts.Cluster.Do, opts.Cluster.DoInTurn = s.loop.Do, s.loop.DoInTurn
 	if s.cluster, err = cluster.Open(s.accepting, opts.Cluster); err != nil {
 		return fmt.Errorf("--cluster: %w", err)
