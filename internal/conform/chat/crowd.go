@@ -81,7 +81,7 @@ func gather(t *conform.ServerT, speakers, length int) *gathering {
 	t.Note("%d clients publish ten messages each at the same time. These clients and one more receive them.", speakers)
 	g := &gathering{t: t, sent: make(map[string]int), each: 10}
 	g.ears = append(g.ears, &ear{Peer: t.Connect("listener")})
-	for i := range speakers {
+	for i := range t.UpTo(speakers, "speakers") {
 		p := t.Connect(fmt.Sprintf("speaker%d", i+1))
 		g.speakers = append(g.speakers, p)
 		g.ears = append(g.ears, &ear{Peer: p})
@@ -120,25 +120,20 @@ func (g *gathering) listen(e *ear, speaker int, within time.Duration) bool {
 	if speaker < 0 {
 		answers = 0
 	}
-	for len(left) > 0 || e.answers < answers {
-		line, ok := e.Line(within)
-		if !ok {
-			return false
+	fence, fenced := g.t.Fence(), false
+	for line := range e.Lines(within) {
+		if fenced && fence.Is(line) {
+			return true
 		}
-		text, known := g.take(e, line)
-		if known {
+		if text, known := g.take(e, line); known {
 			delete(left, text)
 		}
-	}
-	fence := g.t.Fence()
-	e.Send(fence.Command) // anything before its answer is too much
-	for {
-		line, ok := e.Line(within)
-		if !ok || fence.Is(line) {
-			return ok
+		if !fenced && len(left) == 0 && e.answers >= answers {
+			e.Send(fence.Command) // anything before its answer is too much
+			fenced = true
 		}
-		g.take(e, line)
 	}
+	return false
 }
 
 // take records a line that has come to e. It returns the text if it is a message.
@@ -295,7 +290,7 @@ func crowdComesAndGoes(t *conform.ServerT) {
 	const rounds, visits, listening = 10, 10, 16
 	t.Note("While messages are on their way, some clients disconnect, and others connect. Each message must reach %d listeners.", listening)
 	guests := visitors(t, 1, visits)
-	for round := range rounds {
+	for round := range t.UpTo(rounds, "rounds") {
 		// They come after the guests: a list that loses a member during a loop skips a later one.
 		listeners := make([]*conform.Peer, listening)
 		own := t.Text("speaks")

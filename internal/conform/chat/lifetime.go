@@ -2,6 +2,7 @@ package chat
 
 import (
 	"fmt"
+	"iter"
 	"net"
 	"slices"
 	"strings"
@@ -99,7 +100,7 @@ func longMessage(t *conform.ServerT, number int) string {
 // talk connects speakers one after the other. Each publishes ten long messages, which
 // must reach the listener, although another client does not read. late describes a line
 // that came later than P-71 allows.
-func talk(t *conform.ServerT, speakers int, listener, unread *conform.Peer) (sent []string, late string) {
+func talk(t *conform.ServerT, speakers iter.Seq[int], listener, unread *conform.Peer) (sent []string, late string) {
 	expect := func(p *conform.Peer, want conform.Want) {
 		want.WhyNone = func(string) string {
 			t.Note("Nothing comes. The client that does not read disconnects.")
@@ -196,7 +197,7 @@ func talkPastSilent(t *conform.ServerT, listener *conform.Peer) *conform.Peer {
 	failIfLate(t, t.InTime(func(attempt int) string {
 		silent = unread(t, fmt.Sprintf("silent%d", attempt), readsLittle, listener)
 		silent.Send("login " + silent.Name)
-		_, late := talk(t, floodSpeakers, listener, silent)
+		_, late := talk(t, t.AllOf(floodSpeakers, "speakers"), listener, silent)
 		return late
 	}))
 	settled(listener)
@@ -229,7 +230,7 @@ func lateReaderLosesNothing(t *conform.ServerT) {
 	var reader *conform.Peer
 	failIfLate(t, t.InTime(func(attempt int) (late string) {
 		reader = unread(t, fmt.Sprintf("late%d", attempt), nil, alice)
-		sent, late = talk(t, speakers, alice, reader)
+		sent, late = talk(t, t.UpTo(speakers, "speakers"), alice, reader)
 		if late != "" {
 			reader.Close()
 		}
@@ -312,14 +313,14 @@ func manyConnections(t *conform.ServerT) {
 	const many = 200
 	t.Note("%d clients connect, each after the one before has been served, and all stay connected. Then all send a command at once.", many)
 	fence := t.Fence()
-	peers := make([]*conform.Peer, many)
+	var peers []*conform.Peer
 	served := func(i int, p *conform.Peer) {
 		p.Expect(conform.Want{
 			Says: fmt.Sprintf("the answer to %s, for each of %d", conform.Quote(fence.Command+"\n"), many), Is: fence.Is,
 			WhyNone: func(string) string {
 				t.Note("Nothing comes. All other clients disconnect.")
 				for _, other := range peers {
-					if other != nil && other != p {
+					if other != p {
 						other.Close()
 					}
 				}
@@ -327,8 +328,8 @@ func manyConnections(t *conform.ServerT) {
 			},
 		})
 	}
-	for i := range peers {
-		peers[i] = t.Dial(fmt.Sprintf("client%d", i+1)) // one after the other, because the system's queue may be short
+	for i := range t.UpTo(many, "clients") {
+		peers = append(peers, t.Dial(fmt.Sprintf("client%d", i+1))) // one after the other, because the system's queue may be short
 		peers[i].Ignore()
 		peers[i].Send(fence.Command)
 		served(i, peers[i])

@@ -46,7 +46,9 @@ func insideCharacters(line string) (places []int) {
 func split(t *conform.ServerT, connect func(who string) *conform.Peer, places func(line string) []int, lineOf func(name string) string, judge func(*lane)) {
 	t.Note("Each connection splits its line at another place, with %v between the parts.", conform.Gap)
 	whoAt := func(place int) string { return fmt.Sprintf("cut%02d", place) }
-	for _, place := range places(lineOf(t.Name(whoAt(0)))) {
+	all := places(lineOf(t.Name(whoAt(0))))
+	for i := range t.UpTo(len(all), "places") {
+		place := all[i]
 		p := connect(whoAt(place))
 		p.PassOver(isMessage)
 		line := lineOf(p.Name) + "\n"

@@ -249,7 +249,7 @@ func inboxKeeps(t *conform.ServerT, speakers int) {
 	alice := t.Connect("alice")
 	mode(alice, "sync")
 	var want []string
-	for i := range speakers {
+	for i := range t.UpTo(speakers, "speakers") {
 		speaker := member(t, fmt.Sprintf("speaker%d", i+1))
 		speaker.Ignore() // it gets the messages of later speakers
 		for j := range 10 {
@@ -318,7 +318,7 @@ func switchLosesNothing(t *conform.ServerT) {
 	t.Note("Eight speakers publish ten numbered messages each, one speaker after the other. Meanwhile alice switches her mode and reads her inbox.")
 	alice := t.Connect("alice")
 	s := &switched{heard: make(map[string]int), last: make(map[string]int)}
-	for i := range 8 {
+	for i := range t.UpTo(8, "speakers") {
 		speaker := t.Connect(fmt.Sprintf("speaker%d", i+1))
 		speaker.PassOver(isMessage)
 		var lines, want []string

@@ -126,7 +126,7 @@ func inboxLimits(t *conform.ServerT) {
 // fill connects this many speakers one after the other. Each publishes ten messages. fill
 // returns the texts.
 func fill(t *conform.ServerT, who string, speakers int, text func(number int) string) (sent []string) {
-	for i := range speakers {
+	for i := range t.AllOf(speakers, "speakers") {
 		speaker := t.Connect(fmt.Sprintf("%s%d", who, i+1))
 		speaker.PassOver(isMessage)
 		var lines []string

@@ -96,12 +96,8 @@ func msgNotToSender(t *conform.ServerT) {
 	text := t.Text("not to myself")
 	peers[0].Send("msg " + text)
 	heardPublicly(t, peers[1], text)
-	for {
-		line, ok := peers[0].Line(conform.Silence)
-		if !ok {
-			peers[0].Ignore() // other checks cover a late or unexpected answer
-			return
-		}
+	peers[0].Ignore() // other checks cover a late or unexpected answer
+	for line := range peers[0].Lines(conform.Silence) {
 		if isMessage(line) && strings.Contains(line, text) {
 			t.FailBecause("it sends a public message to all connections, including the sender's", conform.ExtraLine, "only an answer to alice, the sender", "alice got %s", conform.Quote(line+"\n"))
 		}

@@ -98,13 +98,13 @@ func hears(t *conform.ServerT, p *conform.Peer) (messages []string) {
 	} else {
 		p.Send(t.Fence().Command)
 	}
-	for {
-		line, ok := p.Line(within)
-		if !ok || !isMessage(line) {
-			return messages
+	for line := range p.Lines(within) {
+		if !isMessage(line) {
+			break
 		}
 		messages = append(messages, line)
 	}
+	return messages
 }
 
 // hearsNothing fails the check, with this cause, if a message has come to p.

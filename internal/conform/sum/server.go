@@ -74,19 +74,19 @@ var basicChecks = []*conform.Check{
 func looseAsk(t *conform.ServerT, p *conform.Peer, first bool, a, b *big.Int) {
 	request, sum := a.String()+"+"+b.String(), new(big.Int).Add(a, b).String()
 	p.Send(request)
-	for { // an empty line is not an answer but an extra newline
-		line, ok := p.Line(t.Timeout())
+	for line := range p.Lines(t.Timeout()) { // an empty line is not an answer but an extra newline
 		switch {
-		case !ok && p.Pending() == sum:
-			t.Skip("the sum is correct, but its line does not end: see sum-line-end")
-		case !ok:
-			p.Expect(conform.Exactly(sum).IfMissing(func(string) string { return whyNoMore(t, p, first) })) // fails with the reason
 		case strings.TrimSpace(line) == sum:
 			return
 		case strings.TrimSpace(line) != "":
 			t.FailBecause(cmp.Or(whySum(a, b, line), whyAlways(t, p, line)), conform.WrongLine, conform.Quote(sum+"\n"), "%s got %s", p.Who, conform.Quote(line+"\n"))
 		}
 	}
+	if p.Pending() == sum {
+		t.Skip("the sum is correct, but its line does not end: see sum-line-end")
+	}
+	p.Expect(conform.Exactly(sum).IfMissing(func(string) string { return whyNoMore(t, p, first) })) // fails with the reason
+	t.Fail(conform.Timeout, conform.Quote(sum+"\n"), "it came to %s later than after %v", p.Who, t.Timeout())
 }
 
 // whyNoMore explains why a client gets no answer.

@@ -1,0 +1,67 @@
+package conform_test
+
+import (
+	"context"
+	"io"
+	"iter"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"parley/internal/conform"
+)
+
+// ticking connects to a server that sends a line at each interval.
+func ticking(interval time.Duration) func(context.Context, string) (net.Conn, error) {
+	return func(context.Context, string) (net.Conn, error) {
+		here, there := net.Pipe()
+		var tick func()
+		tick = func() {
+			if _, err := io.WriteString(there, "tick\n"); err == nil {
+				time.AfterFunc(interval, tick)
+			}
+		}
+		time.AfterFunc(interval, tick)
+		return here, nil
+	}
+}
+
+func TestLongLoops(t *testing.T) {
+	serve := func(t *conform.ServerT, clients iter.Seq[int]) {
+		for range clients {
+			p := t.Dial("alice")
+			p.ExpectLine("tick")
+			p.Close()
+		}
+	}
+	crowd := func(t *conform.ServerT) { serve(t, t.UpTo(200, "clients")) }
+	twice := func(t *conform.ServerT) { crowd(t); crowd(t) }
+	flood := func(t *conform.ServerT) { serve(t, t.AllOf(200, "clients")) }
+	endless := func(t *conform.ServerT) {
+		for line := range t.Dial("alice").Lines(t.Timeout()) {
+			t.Note("%s", line)
+		}
+	}
+	for i, tt := range []struct {
+		test    func(*conform.ServerT)
+		opts    conform.Options
+		status  conform.Status
+		seconds int
+	}{
+		{crowd, conform.Options{Dial: ticking(50 * time.Millisecond)}, conform.Passed, 10},
+		{crowd, conform.Options{Dial: ticking(time.Second)}, conform.Remark, 6},
+		{twice, conform.Options{Dial: ticking(time.Second)}, conform.Remark, 8},
+		{flood, conform.Options{Dial: ticking(time.Second)}, conform.Failed, 6},
+		{crowd, conform.Options{Dial: ticking(100 * time.Millisecond), Timeout: 6 * time.Second}, conform.Passed, 20},
+		{endless, conform.Options{Dial: ticking(time.Second)}, conform.Failed, 16},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			tt.opts.Step, tt.opts.Limit = 3, time.Minute
+			r := runWith(t.Context(), t, tt.opts, check("long", tt.test)).Results[0]
+			if r.Status != tt.status || int(r.Took.Seconds()) != tt.seconds {
+				t.Errorf("%d: %s after %v, want %s after %d s: %s", i, r.Status, r.Took, tt.status, tt.seconds, r.Message)
+			}
+		})
+	}
+}
