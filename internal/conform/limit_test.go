@@ -61,6 +61,28 @@ func TestWaiting(t *testing.T) {
 	})
 }
 
+// Some checks have a hundred clients that leave one after the other. A server that closes their
+// connections late or never must not make that take minutes.
+func TestLeavingASlowServer(t *testing.T) {
+	for _, closesAfter := range []time.Duration{250 * time.Millisecond, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			opts := conform.Options{Step: 3, Dial: func(context.Context, string) (net.Conn, error) {
+				here, there := net.Pipe()
+				time.AfterFunc(closesAfter, func() { there.Close() })
+				return here, nil
+			}}
+			report := runWith(t.Context(), t, opts, check("crowd", func(t *conform.ServerT) {
+				for range 100 {
+					t.Dial("alice").Leave()
+				}
+			}))
+			if r := report.Results[0]; r.Status != conform.Passed || r.Took > 4*time.Second {
+				t.Errorf("the server closes after %v: %s in %v", closesAfter, r.Status, r.Took)
+			}
+		})
+	}
+}
+
 // An interrupted run reports its results so far.
 func TestInterrupted(t *testing.T) {
 	address := serve(t, polite(nil))

@@ -109,12 +109,19 @@ func (p *Peer) Close() {
 
 // Leave ends the connection in order: it half-closes, and reads until the other side has
 // closed too. [Peer.Close] may send a reset if a message arrives at that moment, and a reset
-// brings down some servers.
+// brings down some servers. If the other side has often been slow to close, Leave waits less.
 func (p *Peer) Leave() {
 	p.Ignore()
 	p.Finish()
-	for end := p.t.Clock() + farewell; !p.IsEnded() && p.t.Clock() < end; {
+	began, patience := p.t.Clock(), farewell
+	if p.t.slowEnds >= maxSlowEnds {
+		patience = shortFarewell
+	}
+	for end := began + patience; !p.IsEnded() && p.t.Clock() < end; {
 		_, _ = p.next(end - p.t.Clock())
+	}
+	if p.t.Clock()-began > slowEnd {
+		p.t.slowEnds++
 	}
 	p.Conn.Close()
 }

@@ -143,6 +143,14 @@ func (t *ServerT) Login(who string) *Peer {
 // farewell is how long a server may take at the end of a check to close its side.
 const farewell = 300 * time.Millisecond
 
+// Many servers forget to close their side, and some checks have a hundred clients that leave.
+// After maxSlowEnds of them have waited longer than slowEnd, the others wait for shortFarewell.
+const (
+	maxSlowEnds   = 3
+	slowEnd       = 100 * time.Millisecond
+	shortFarewell = 20 * time.Millisecond
+)
+
 // close half-closes all connections first. Closing one with unread input would send a
 // reset. A server that crashes on resets would then fail every check, not only those
 // that cover resets.
