@@ -86,8 +86,9 @@ func (k *Keys) key() (string, error) {
 // one, such as the key Esc, because an editor would swallow the keys after it.
 func (k *Keys) sequence() string {
 	for key := escape; len(key) < longestKey; {
-		next, err := k.in.Peek(1) // the next read fails too
-		if err != nil {
+		alone := key == escape && k.in.Buffered() == 0 // the key Esc, unless a paste has stalled in its mark
+		next, err := k.in.Peek(1)                      // the next read fails too
+		if err != nil || alone && next[0] != '[' {
 			break
 		}
 		b := next[0]

@@ -18,7 +18,7 @@ func TestKeys(t *testing.T) {
 		"<a\x04\x1b[A\u009b\x7f\x1b>b": `["a"]b`,
 		"<a\r9\r":                      "",
 		"<no end\x03":                  "\x03",
-		"\x1b[1;3D\x1bOP\x1bb\xff":     "\x1b[1;3D\x1bOP\x1bb?",
+		"\x1b[1;3D\x1bOP\x1bb\xff":     "\x1b[1;3DOPb?",
 		"\x1b9\x1b[\r":                 "9\r",
 	} {
 		in := iotest.OneByteReader(strings.NewReader(marks.Replace(typed)))
@@ -26,6 +26,14 @@ func TestKeys(t *testing.T) {
 		if string(got) != want || err != nil {
 			t.Errorf("%q: got %q, %v; want %q", typed, got, err, want)
 		}
+	}
+}
+
+// A letter that arrives together with ESC belongs to it, unlike one that is typed after the key Esc.
+func TestAltKeys(t *testing.T) {
+	const typed = "\x1bb\x1bOP"
+	if got, err := io.ReadAll(terminal.NewKeys(strings.NewReader(typed), terminal.OneLine)); string(got) != typed || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 
