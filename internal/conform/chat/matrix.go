@@ -106,7 +106,7 @@ func (l *lane) condemn(t *conform.ServerT, want conform.Want) {
 	const enough = 5
 	for len(l.got) < enough {
 		line, ok := l.Line(conform.Silence)
-		if !ok {
+		if !ok || len(l.got) > 1 && line == l.fence { // that answers our own question
 			break
 		}
 		l.got = append(l.got, line)
