@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -39,7 +40,8 @@ type link struct {
 	// that have left must not wait behind those of new ones (P-11).
 	claims, releases chan struct{}
 
-	running sync.WaitGroup // all goroutines of the link
+	running  sync.WaitGroup // all goroutines of the link
+	afterGap atomic.Uint64  // the sequence that followed the latest gap in the log of messages
 
 	// Owned by the loop.
 	presence *presence

@@ -31,7 +31,7 @@ type pendingBlock struct {
 	since time.Time
 	reply func(n int)
 
-	returned atomic.Bool // the log has brought it back
+	sequence atomic.Uint64 // in the log; 0 until NATS has answered
 }
 
 // Publish delivers b to all members of all nodes except from, and replies with their number
@@ -47,23 +47,29 @@ func (r *Room) Publish(from *hub.Member, b *hub.Block, reply func(n int)) {
 	r.count++
 	id := r.ownPrefix() + strconv.FormatUint(r.count, 36)
 	r.pending[id] = own
-	l.running.Go(func() { l.publish(Entry{ID: id, Value: wire}, own) })
-}
-
-// publish appends a block to the log. If the log drops it before this node has read that far, our
-// members get it without an ID. If the link ends first, see publishPending.
-func (l *link) publish(e Entry, own *pendingBlock) {
-	r := l.room
-	sequence, err := l.append(Messages, e)
-	if err != nil || l.await(&r.delivered, sequence) != nil || own.returned.Load() {
-		return
-	}
-	r.opts.Do(func() {
-		if r.pending[e.ID] == own {
-			delete(r.pending, e.ID)
-			r.publishLocally(own)
+	l.running.Go(func() {
+		sequence, _ := l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
+		if own.sequence.Store(sequence); l.skipped(own) {
+			r.opts.Do(l.publishSkipped)
 		}
 	})
+}
+
+// skipped reports whether the log may have dropped a block before this node has read it.
+func (l *link) skipped(own *pendingBlock) bool {
+	sequence := own.sequence.Load()
+	return sequence > 0 && sequence < l.afterGap.Load()
+}
+
+// publishSkipped delivers to our own members the blocks that the log will not bring back.
+func (l *link) publishSkipped() {
+	r := l.room
+	for _, id := range slices.Sorted(maps.Keys(r.pending)) {
+		if own := r.pending[id]; l.skipped(own) {
+			delete(r.pending, id)
+			r.publishLocally(own)
+		}
+	}
 }
 
 func (r *Room) ownPrefix() string { return r.self.Node + "." + r.self.Start + "." }
@@ -98,12 +104,13 @@ func (l *link) deliver(e Entry) (backlog int) {
 	at := proto.Stamp{ID: idOf(r.base, e.Sequence), Time: r.latest.UTC().Format(proto.TimeLayout)}
 	if e.Sequence > r.delivered.now()+1 { // the log has dropped what our members have missed
 		r.history.Start(at.ID)
+		l.afterGap.Store(e.Sequence)
+		l.publishSkipped()
 	}
 	b, from, n := hub.NewBlock(e.Value, countLines(e.Value)), (*hub.Member)(nil), 0
 	own := r.pending[e.ID]
 	if own != nil {
 		b, from = own.Block, own.from
-		own.returned.Store(true)
 		delete(r.pending, e.ID)
 	}
 	switch {
