@@ -90,6 +90,11 @@ func (r *Room) Forget(names int) error {
 		if err := conn.Publish(r.opts.subject(Names, "x"+strconv.Itoa(i/2)), nil); err != nil {
 			return err
 		}
+		if i%1000 == 0 { // on a busy machine, a longer queue would make the node's own requests late
+			if err := r.current().settleNames(); err != nil {
+				return err
+			}
+		}
 	}
 	return r.current().settleNames()
 }

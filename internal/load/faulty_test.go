@@ -348,8 +348,12 @@ func TestNobodyGetsIn(t *testing.T) {
 			t.Run(name+"/"+scenario, func(t *testing.T) {
 				r := relay(t, start(t, nil))
 				r.does(tt.spoil)
-				if _, err := Run(t.Context(), small(scenario, r.address())); err == nil || !strings.Contains(err.Error(), tt.want) {
-					t.Errorf("got %v, want %q", err, tt.want)
+				want := tt.want
+				if scenario == Class { // it may end before all of its clients have tried
+					want = strings.TrimPrefix(want, "12")
+				}
+				if _, err := Run(t.Context(), small(scenario, r.address())); err == nil || !strings.Contains(err.Error(), want) {
+					t.Errorf("got %v, want %q", err, want)
 				}
 			})
 		}

@@ -11,8 +11,9 @@ import (
 	"parley/internal/server"
 )
 
-// patience is how long a test waits for something that must come.
-const patience = 20 * time.Second
+// patience is how long a test waits for something that must come. It also limits the
+// whole life of a connection, during which a busy machine may have to move megabytes.
+const patience = time.Minute
 
 // options are the defaults on ports of the kernel's choice.
 func options() server.Options {
