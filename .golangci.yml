@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  timeout: 15m
+  allow-serial-runners: true # a second run waits for the first, such as that of an editor
   # The rules below name files from the root of the repository.
   relative-path-mode: cfg
 

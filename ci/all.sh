@@ -7,7 +7,11 @@ cd "$(dirname "$0")/.."
 rm -rf build # results of an earlier round
 mkdir build
 
-steps="debian mod format lint words vet cross page fuzz bench sim race plain lab e2e packages"
+# Tests often wait, and they need a processor at once when the wait is over. The other steps only
+# compute. So these run next to the tests at a low priority, and their output follows at the end.
+tests="page race plain lab e2e fuzz bench sim"
+background="format lint words vet cross packages"
+steps="debian mod $tests $background"
 
 for name in ${SKIP-}; do
 	case " $steps " in
@@ -23,41 +27,56 @@ step() {
 	case $1 in
 	fuzz) ci/fuzz.sh "${FUZZSMOKE:-4s}" ;;
 	race) ci/gotest.sh race -race ./... ;;
-	plain) ci/gotest.sh plain -shuffle=on ./... ;;
+	plain) ci/gotest.sh plain -short -shuffle=on ./... ;;
 	*) "ci/$1.sh" ;;
 	esac
 }
 
-# record RESULT STEP: writes a result, unless the step has written the results of its tests.
+# record RESULT STEP: notes a result. It counts as a test, unless the step has written the results of its tests.
 record() {
+	printf ' %s' "$2" >>"build/steps.$1"
 	[ "$1" != skip ] && [ -s "build/$2.json" ] && return
 	printf '{"Action":"%s","Package":"make test","Test":"%s"}\n' "$1" "$2" >>build/steps.json
 }
 
-failed= skipped=
-for name in $steps; do
-	case " ${SKIP-} " in
-	*" $name "*)
-		echo "== $name: SKIPPED because of SKIP"
-		skipped="$skipped $name"
-		record skip "$name"
-		continue
-		;;
-	esac
-	echo "== $name"
-	if step "$name" </dev/null; then
-		record pass "$name"
-	else
-		echo "== $name: FAILED"
-		failed="$failed $name"
-		record fail "$name"
-	fi
-done
+# run STEP…: runs steps one after the other.
+run() {
+	for name; do
+		if [[ " ${SKIP-} " == *" $name "* ]]; then
+			echo "== $name: SKIPPED because of SKIP"
+			record skip "$name"
+			continue
+		fi
+		echo "== $name"
+		local began=$SECONDS
+		if step "$name" </dev/null; then
+			echo "== $name: passed in $((SECONDS - began)) s"
+			record pass "$name"
+		else
+			echo "== $name: FAILED after $((SECONDS - began)) s"
+			record fail "$name"
+		fi
+	done
+}
+
+run debian mod # they download what the others need
+set -m # the job gets a process group, so that its programs share its priority and its end
+run $background &>build/background.log &
+job=$!
+set +m
+trap 'kill -- -$job 2>/dev/null' EXIT
+renice -n 10 -g $job &>/dev/null
+echo "== in the background: $background; see build/background.log"
+run $tests
+renice -n "$(nice)" -g $job &>/dev/null # only root may raise it again
+wait $job || record fail background
+trap - EXIT
+cat build/background.log
 
 echo
-[ -z "$skipped" ] || echo "NOT RUN because of SKIP:$skipped"
-[ -z "$failed" ] || {
-	echo "FAILED:$failed"
+[ ! -e build/steps.skip ] || echo "NOT RUN because of SKIP:$(<build/steps.skip)"
+[ ! -e build/steps.fail ] || {
+	echo "FAILED:$(<build/steps.fail)"
 	exit 1
 }
-echo "make test: all steps that ran have passed"
+echo "make test: all steps that ran have passed, in $SECONDS s"

@@ -8,7 +8,4 @@ ci/node.sh # axe-core
 mkdir -p build/shots
 shots=$PWD/build/shots
 cd e2e
-go mod verify
-go mod tidy -diff
-go vet ./...
 ../ci/gotest.sh e2e . -args -shots "$shots"

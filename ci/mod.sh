@@ -4,4 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 go mod verify
-go mod tidy -diff
+go mod -C e2e verify
+for module in . e2e lab packaging; do
+	go mod -C $module tidy -diff
+done

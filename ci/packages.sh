@@ -2,7 +2,6 @@
 # packages.sh [all]: builds the release for this machine twice, or for all platforms, and checks its files.
 cd "$(dirname "$0")/.." || exit
 . ci/expect.sh
-. ci/versions.env
 
 arch=$(go env GOARCH)
 flags=(-version 1.2.3-rc.1)
@@ -11,11 +10,6 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 name=parley_1.2.3-rc.1_linux_$arch
 files=$tmp/one/$name
-
-echo "the module"
-ci/tool.sh golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$GOLANGCI_LINT_VERSION"
-go mod -C packaging tidy -diff
-(cd packaging && CGO_ENABLED=0 GOFLAGS=-trimpath ../bin/golangci-lint run --allow-serial-runners ./...)
 
 echo "two builds have the same bytes"
 release "$tmp/one" "${flags[@]}"

@@ -10,8 +10,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
-	"runtime/debug"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -184,8 +182,7 @@ func TestChatFlood(t *testing.T) {
 	ended := chatUnderFlood(t, func(*console, int) {}).program.ProcessState
 	share := 100 * (ended.UserTime() + ended.SystemTime()) / (4 * time.Second)
 	t.Logf("%d %% of a core", share)
-	build, _ := debug.ReadBuildInfo()
-	if share >= 40 && !slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+	if share >= 40 && !raceDetector() {
 		t.Error("want less than 40 %")
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -42,7 +44,7 @@ func (l *ledger) saw(id int64, text string, acked bool) {
 // Rules
 func TestKilledServerForgetsNothing(t *testing.T) {
 	rounds := 50
-	if testing.Short() {
+	if raceDetector() { // it makes SQLite ten times slower
 		rounds = 5
 	}
 	file := filepath.Join(t.TempDir(), "said.db")
@@ -201,4 +203,10 @@ func chatAddress(t *testing.T, file string) string {
 	}
 	t.Fatalf("no chat in %q", text)
 	return ""
+}
+
+// raceDetector reports whether this program was built with it.
+func raceDetector() bool {
+	build, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }

@@ -24,7 +24,9 @@ mkdir "$2/changes" "$2/work"
 mount -t overlay -o "lowerdir=$1,upperdir=$2/changes,workdir=$2/work,userxattr" none "$1"
 ip link set lo up
 cd "$1"
-rm -rf bin build
+for made in bin build; do # other steps of make test write there meanwhile
+	[ ! -d $made ] || mount -t tmpfs none $made
+done
 export GOSUMDB=off # it is out of reach, and modules in the cache have been verified
 export GOBIN="$2/bin" PATH="$2/bin:$PATH"
 shift 2

@@ -19,7 +19,7 @@ var (
 // Every cause that a report names is true, also if the program has two mistakes. [TestMistakes]
 // looks at programs with one. `-args -pairs -1` runs all pairs, which takes hours.
 func TestCausesOfTwo(t *testing.T) {
-	t.Parallel()
+	long(t)
 	for _, name := range slices.Concat(someOf(couples(true), *pairs), someOf(couples(false), *pairs)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -27,7 +27,7 @@ func keysFor(t *testing.T, name string) drive.Keys {
 
 // Correct clients pass even if they are unlike the template. Remarks are allowed.
 func TestVariants(t *testing.T) {
-	t.Parallel()
+	long(t)
 	both, err := zoo.Find("client-in-norwegian+client-asks-again")
 	if err != nil {
 		t.Fatal(err)

@@ -84,6 +84,15 @@ func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 	return report
 }
 
+// long marks a test that runs many checks against many programs, parallel to other tests.
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("NOT RUN: it takes a minute; go test without -short does it")
+	}
+	t.Parallel()
+}
+
 func needsToken(m *zoo.Mistake) bool { return strings.HasPrefix(m.Name, "token-") }
 
 // failures returns the failed results in the order of the report.

@@ -74,7 +74,7 @@ var uncounted = []string{"forgets-msgok", "forgets-the-number", "rewords-msgok"}
 // Such a mistake costs only the points of the check for it, and neither hides nor causes
 // other failures. Some of the checks are enough here; the cross table covers all.
 func TestOverlooked(t *testing.T) {
-	t.Parallel()
+	long(t)
 	some := map[conform.Target][]string{
 		conform.Server: {"P-2", "P-14", "P-22", "P-30", "P-43", "P-50", "P-51", "P-53", "P-55", "P-56", "P-83", "cut-users", "half-close"},
 		conform.Client: {
@@ -207,7 +207,7 @@ func TestNames(t *testing.T) {
 
 // The same program fails the same checks each time, even if it has a data race.
 func TestSameFailures(t *testing.T) {
-	t.Parallel()
+	long(t)
 	for _, name := range []string{
 		"iterates-without-a-lock", "one-read-one-line", "names-stay-taken", "sum-one-read-one-request", "sum-overflows-at-32-bits",
 		"sumclient-one-read-one-answer",
