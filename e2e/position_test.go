@@ -184,8 +184,9 @@ func TestDraftGrows(t *testing.T) {
 		tb.do(chromedp.EmulateViewport(360, height))
 		tb.wait(fmt.Sprintf(`innerHeight === %d`, height))
 		tb.do(twoFrames)
-		c.request("msg the last line", "msgok")
-		tb.wait(`document.querySelector("#wire-lines").lastElementChild.textContent.endsWith("the last line")`)
+		line := fmt.Sprint("the height is ", height) // it need not stay the last, because the page asks for the users
+		c.request("msg "+line, "msgok")
+		tb.wait(fmt.Sprintf(`document.querySelector("#wire-lines").textContent.includes(%s)`, quote(line)))
 		tb.do(twoFrames)
 		if left := get[float64](tb, strings.ReplaceAll(toEnd, "#log", "#wire-lines")); left > 2 {
 			t.Errorf("in a window %d high the wire view ends %.0f pixels further down", height, left)
