@@ -9,8 +9,8 @@ mkdir build
 
 # Tests often wait, and they need a processor at once when the wait is over. The other steps only
 # compute. So these run next to the tests at a low priority, and their output follows at the end.
-tests="page race plain lab e2e fuzz bench sim"
-background="format lint words vet cross packages"
+tests="page race plain lab e2e"
+background="format lint words vet cross packages bench fuzz sim"
 steps="debian mod $tests $background"
 
 for name in ${SKIP-}; do
@@ -60,8 +60,9 @@ run() {
 }
 
 run debian mod # they download what the others need
+# GOGC trades memory for time in the compiler and the linters.
 set -m # the job gets a process group, so that its programs share its priority and its end
-run $background &>build/background.log &
+GOGC=300 run $background &>build/background.log &
 job=$!
 set +m
 trap 'kill -- -$job 2>/dev/null' EXIT
