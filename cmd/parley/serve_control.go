@@ -77,17 +77,19 @@ func (o *operator) listen(f *serveFlags) (stop func(), err error) {
 func (o *operator) handle(r control.Request) (reply control.Reply) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	ctx, cancel := context.WithTimeoutCause(o.life, fileTime, errSlowFiles)
+	defer cancel()
 	var err error
 	switch r.Command {
 	case "reload":
-		reply, err = o.reload()
+		reply, err = o.reload(ctx)
 	case "log-level":
 		if r.Level != "" {
 			err = o.level.UnmarshalText([]byte(r.Level))
 		}
 		reply.Level = strings.ToLower(o.level.Level().String())
 	default:
-		reply = o.server.Operate(r)
+		reply = o.server.Operate(ctx, r)
 	}
 	if err != nil {
 		reply = control.Reply{Error: err.Error() + "; nothing has changed"}
@@ -116,9 +118,7 @@ func (o *operator) record(r control.Request, reply control.Reply) {
 }
 
 // reload reads all sources of settings as a start does, and applies what it can.
-func (o *operator) reload() (reply control.Reply, err error) {
-	ctx, cancel := context.WithTimeoutCause(o.life, readTime, errSlowFiles)
-	defer cancel()
+func (o *operator) reload(ctx context.Context) (reply control.Reply, err error) {
 	var f serveFlags
 	f.settings.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
 	for _, group := range f.groups() {
@@ -138,8 +138,8 @@ func (o *operator) reload() (reply control.Reply, err error) {
 	return reply, nil
 }
 
-// readTime is how long a reload waits for its files. Other commands wait behind it.
-const readTime = 20 * time.Second
+// fileTime is how long a command waits for its files. Other commands wait behind it.
+const fileTime = 20 * time.Second
 
 var errSlowFiles = errors.New("reading the settings takes too long: they and the files that they name must be regular files on a working disk")
 

@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,8 +22,9 @@ const (
 	maxEnded = 1000
 )
 
-// Operate runs who, why, kick, ban, unban or bans of parley admin. Calls must not overlap.
-func (s *Server) Operate(r control.Request) (reply control.Reply) {
+// Operate runs who, why, kick, ban, unban or bans of parley admin. Calls must not overlap. If ctx
+// ends before the disk has taken a change, the reply has a warning.
+func (s *Server) Operate(ctx context.Context, r control.Request) (reply control.Reply) {
 	var bans access.Bans
 	s.loop.Do(func() {
 		s.bans = s.bans.At(s.loop.Now())
@@ -32,13 +34,32 @@ func (s *Server) Operate(r control.Request) (reply control.Reply) {
 	switch {
 	case reply.Error != "" || r.Command != "ban" && r.Command != "unban":
 	case s.bansFile != "":
-		if err := bans.Save(s.bansFile); err != nil {
+		if err := s.saveBans(ctx, bans); err != nil {
 			reply.Warning = fmt.Sprintf("this change ends with a restart, because the server cannot store it: %v", err)
 		}
 	case r.Command == "ban":
 		reply.Warning = "this ban ends with a restart; to store bans, start the server with --bans FILE"
 	}
 	return reply
+}
+
+// saveBans waits for the disk until ctx ends. A write that was abandoned may still finish, so the
+// next one waits for it.
+func (s *Server) saveBans(ctx context.Context, bans access.Bans) error {
+	earlier, done := s.bansSaved, make(chan struct{})
+	s.bansSaved = done
+	var err error
+	save := func() {
+		defer close(done)
+		if earlier != nil {
+			<-earlier
+		}
+		err = bans.Save(s.bansFile)
+	}
+	if !finishes(ctx.Done(), save) {
+		return fmt.Errorf("the disk of %s does not answer", s.bansFile)
+	}
+	return err
 }
 
 // operate is the part of Operate that runs in the loop.

@@ -42,14 +42,14 @@ func TestKick(t *testing.T) {
 		page.say("login page")
 		page.hear("loginok\n")
 
-		srv.Operate(order(t, "kick", "eve"))
-		srv.Operate(order(t, "kick", "page"))
+		srv.Operate(t.Context(), order(t, "kick", "eve"))
+		srv.Operate(t.Context(), order(t, "kick", "page"))
 		lastWords(t, eve, "cmderr kicked: too loud\n")
 		page.hear("cmderr kicked: too loud\n")
 		page.ends(4003)
 		alice.expect("login eve", "loginok")
 		alice.expect("users", "users eve")
-		if r := srv.Operate(order(t, "why", "eve")); len(r.Sessions) != 1 || r.Sessions[0].Reason != "kicked" {
+		if r := srv.Operate(t.Context(), order(t, "why", "eve")); len(r.Sessions) != 1 || r.Sessions[0].Reason != "kicked" {
 			t.Errorf("why: %+v", r)
 		}
 	}
@@ -67,13 +67,13 @@ func TestBanOfAnAddress(t *testing.T) {
 		class = append(class, join(t, addrs["chat"]))
 	}
 	ban := order(t, "ban", "127.0.0.0/8")
-	if r := srv.Operate(ban); !strings.Contains(r.Error, "--yes") {
+	if r := srv.Operate(t.Context(), ban); !strings.Contains(r.Error, "--yes") {
 		t.Errorf("six connections without a confirmation: %+v", r)
 	}
 	class[0].expect("login alice", "loginok")
 
 	ban.Yes = true
-	if r := srv.Operate(ban); len(r.Sessions) != 6 || !strings.Contains(r.Warning, "--bans") {
+	if r := srv.Operate(t.Context(), ban); len(r.Sessions) != 6 || !strings.Contains(r.Warning, "--bans") {
 		t.Errorf("with a confirmation: %+v", r)
 	}
 	secure, err := ways["over TLS"].dial(t.Context(), addrs["tls"])
@@ -86,7 +86,7 @@ func TestBanOfAnAddress(t *testing.T) {
 	lastWords(t, adder, "error\n")
 	lastWords(t, dial(t, addrs["sum"]), "error\n")
 
-	srv.Operate(order(t, "unban", "127.0.0.0/8"))
+	srv.Operate(t.Context(), order(t, "unban", "127.0.0.0/8"))
 	dial(t, addrs["chat"]).expect("login alice", "loginok")
 }
 

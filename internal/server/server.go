@@ -59,6 +59,8 @@ type Server struct {
 	bansFile string
 	services []*service
 	admin    *service // one of them, or nil: it is closed last
+	// bansSaved is closed after the latest write of bansFile. It belongs to the caller of Operate.
+	bansSaved chan struct{}
 	// peerTimeout is [Options.PeerTimeout].
 	peerTimeout time.Duration
 	// inherited has the listeners of [Options.Inherited] that no service has taken.
