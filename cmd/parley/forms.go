@@ -106,3 +106,10 @@ func (f *form[R]) save(result R) error {
 	}
 	return nil
 }
+
+// is reports whether d is this existing file, under any name.
+func (d destination) is(file string) bool {
+	ours, err := os.Stat(string(d))
+	other, _ := os.Stat(file) // a missing file is the same as none
+	return err == nil && os.SameFile(ours, other)
+}

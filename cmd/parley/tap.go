@@ -76,6 +76,9 @@ func (f *tapFlags) run(ctx context.Context, w world) error {
 	if (f.to == "") == (f.read == "") {
 		return usagef("name the server with --to, or a capture with --read")
 	}
+	if f.capture.is(f.read) || f.json.is(f.read) {
+		return usagef("the output would overwrite the capture %s; choose another file", f.read)
+	}
 	out := w.out
 	switch {
 	case f.capture == standardOutput:
