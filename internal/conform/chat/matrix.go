@@ -38,18 +38,22 @@ func insideCharacters(line string) (places []int) {
 	return places
 }
 
-// split sends a line split in two, once for each place, and lets judge look at the
+// minSplits is the least number of splits in a check, even of a short line. A busy server may get
+// both parts with one read, and then its mistake does not show.
+const minSplits = 12
+
+// split sends a line split in two, at each place, and lets judge look at the
 // answers. Each place has its own connection, because a quick series of messages is spam.
 // The connections follow each other, so that a fault of concurrency does not look like one
 // of reading lines. The line contains the connection's name, which has the same length for
 // all.
 func split(t *conform.ServerT, connect func(who string) *conform.Peer, places func(line string) []int, lineOf func(name string) string, judge func(*lane)) {
 	t.Note("Each connection splits its line at another place, with %v between the parts.", conform.Gap)
-	whoAt := func(place int) string { return fmt.Sprintf("cut%02d", place) }
+	whoAt := func(i int) string { return fmt.Sprintf("cut%02d", i+1) }
 	all := places(lineOf(t.Name(whoAt(0))))
-	for i := range t.UpTo(len(all), "places") {
-		place := all[i]
-		p := connect(whoAt(place))
+	for i := range t.UpTo(max(len(all), minSplits), "splits") {
+		place := all[i%len(all)]
+		p := connect(whoAt(i))
 		p.PassOver(isMessage)
 		line := lineOf(p.Name) + "\n"
 		l := &lane{Peer: p, before: line[:place], after: line[place:]}
