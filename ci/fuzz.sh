@@ -10,12 +10,15 @@ list=$(go test -list '^Fuzz' $(ci/having.sh Fuzz)) || { echo "$list"; exit 1; }
 targets=$(awk '/^Fuzz/ {name[n++] = $1} $1 == "ok" {for (i = 0; i < n; i++) print $2, name[i]; n = 0}' <<<"$list")
 [ -n "$targets" ] || { echo "no fuzz target found" >&2; exit 1; }
 
+# fuzz LIMIT: inputs whose result depends on scheduling cannot be minimised, so one try is enough.
+fuzz() { go test -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 1x "$package" >"$log" 2>&1; }
+
 status=0
 while read -r package target; do
 	log=build/$target.log
-	# Inputs whose result depends on scheduling cannot be minimised, so one try is enough.
-	if go test -run '^$' -fuzz "^$target\$" -fuzztime "$time" -fuzzminimizetime 1x "$package" >"$log" 2>&1; then
-		echo "$package $target: $(grep -o 'execs: [0-9]*' "$log" | tail -n 1)"
+	# On a busy machine, the known inputs may take all the time. Then a number of inputs is the limit.
+	if fuzz "$time" && { grep -q execs: "$log" || fuzz 2000x; }; then
+		echo "$package $target: $(grep -o 'execs: [0-9]*' "$log" | tail -n 1 || echo 'NOT FUZZED: only known inputs ran')"
 	elif grep -q 'context deadline exceeded' "$log" && ! grep -Eq 'Failing input|panic:' "$log"; then
 		# Before Go 1.27 the end of -fuzztime itself can be reported as a failure: go.dev/issue/75804.
 		echo "$package $target: no finding (ended by go.dev/issue/75804)"
