@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -90,12 +91,18 @@ func (s *natsServer) again() {
 	s.await(1, "Server is ready")
 }
 
+// Ports follow each other, because one that a test has got looks free until its program listens.
+var (
+	firstPort  = 10_000 + rand.Int32N(10_000)
+	portsTried atomic.Int32
+)
+
 // freeAddress returns an unused address for a program that may restart. The kernel gives
 // higher ports to other programs at any time, so the port is below those.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	for range 100 {
-		address := fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(20_000))
+		address := fmt.Sprintf("127.0.0.1:%d", firstPort+portsTried.Add(1)%10_000)
 		if l, err := net.Listen("tcp", address); err == nil {
 			l.Close()
 			return address
