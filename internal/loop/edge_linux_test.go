@@ -167,15 +167,20 @@ func TestManySendMuch(t *testing.T) {
 		all = append(all, h.dial(t))
 	}
 	h.loop.Do(func() {
+		h.asked = func() { // the loop counts, because it continues while the answer travels
+			if before := h.stats.Lines[proto.Sync].Load(); before > crowd*each/4 {
+				t.Errorf("%d lines of others came first", before)
+			}
+		}
 		for _, p := range all {
 			p.send(strings.Repeat("sync\n", each))
 			arrived(t, p)
 		}
-		c.send("help\n")
+		c.send("users\n")
+		arrived(t, c)
 	})
-	c.expect("", strings.TrimSpace(proto.HelpAnswer))
-	if before := h.stats.Lines[proto.Sync].Load(); before > crowd*each/4 {
-		t.Errorf("%d lines of others came first", before)
+	if line, err := c.lines.ReadString('\n'); !strings.HasPrefix(line, "users ") {
+		t.Errorf("got %q, %v", line, err)
 	}
 }
 

@@ -34,6 +34,7 @@ type house struct {
 	mute  bool    // requests for a page get no reply; owned by the loop
 	last  *member // the newest member; owned by the loop
 	disk  *disk   // stamped senders wait for it; nil if they need not. Owned by the loop
+	asked func()  // runs when a member asks for the users, unless nil. Owned by the loop
 	ended chan session.Reason
 }
 
@@ -143,6 +144,9 @@ func (m *member) Ask(a session.Ask) (r session.Reply, ok bool) {
 			})
 		}
 	case session.Users:
+		if m.h.asked != nil {
+			m.h.asked()
+		}
 		r.Lines = m.h.hub.Users()
 	case session.Page:
 		if m.h.mute {
