@@ -75,3 +75,6 @@ func (l *Log) QuickOrSlow(ctx context.Context, done func(), search func(context.
 
 // Prune removes old messages now.
 func (l *Log) Prune() { l.prune() }
+
+// LogStep is how much the log of changes shrinks at once.
+const LogStep = logLimit

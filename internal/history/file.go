@@ -41,9 +41,6 @@ const (
 	answerTime = 100 * time.Millisecond
 	// readers is how many read the file at a time: all who have a turn, and maintenance.
 	readers = maxPages + maxSearches + maxSlow + 1
-	// logLimit is how large SQLite's log of changes, the -wal file, may become before a
-	// server empties it.
-	logLimit = 8 << 20
 )
 
 // file is an open history file. It is the [Archive] of a [Log].
@@ -93,8 +90,8 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 // dsn names a file as the driver wants it. WAL lets others read while one writes. With
 // synchronous=NORMAL a commit does not wait for the disk; see sync.
 func dsn(name, more string) string {
-	return fmt.Sprintf("%s?_pragma=busy_timeout(%d)&_pragma=journal_size_limit(%d)&_pragma=synchronous(NORMAL)&_pragma=secure_delete(ON)&%s",
-		uri(name), startTime.Milliseconds(), logLimit/2, more)
+	return fmt.Sprintf("%s?_pragma=busy_timeout(%d)&_pragma=synchronous(NORMAL)&_pragma=secure_delete(ON)&%s",
+		uri(name), startTime.Milliseconds(), more)
 }
 
 func uri(name string) string { return "file:" + url.PathEscape(name) }
@@ -224,7 +221,9 @@ func (f *file) try(do func(*sql.Tx) error) error {
 }
 
 // isLocked reports whether SQLite could not lock the file, or the disk hangs.
-func isLocked(err error) bool { return hasCode(err, busy) || errors.Is(err, errHangs) }
+func isLocked(err error) bool {
+	return hasCode(err, busy) || errors.Is(err, errLogInUse) || errors.Is(err, errHangs)
+}
 
 // Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR and SQLITE_CANTOPEN.
 const (
@@ -237,33 +236,6 @@ const (
 func hasCode(err error, code int) bool {
 	e, ok := errors.AsType[*sqlite.Error](err)
 	return ok && e.Code()&0xff == code
-}
-
-// copyLog copies SQLite's log of changes into the file, without locking it. It reports
-// whether that was all: other programs may still read older pages of the file.
-func (f *file) copyLog() (all bool, err error) {
-	if err := f.awaitDisk(answerTime); err != nil {
-		return false, err
-	}
-	var busy, pages, copied int
-	err = f.read.QueryRow("PRAGMA wal_checkpoint(PASSIVE)").Scan(&busy, &pages, &copied)
-	return busy == 0 && copied == pages, err
-}
-
-// emptyLog empties SQLite's log of changes, and reports whether it could: nobody may read
-// from it. That locks the file, so everything that takes long comes before.
-func (f *file) emptyLog() (empty bool, err error) {
-	if all, err := f.copyLog(); err != nil || !all {
-		return false, err
-	}
-	return f.truncateLog()
-}
-
-// truncateLog is emptyLog in one step.
-func (f *file) truncateLog() (empty bool, err error) {
-	var busy, pages, copied int
-	err = f.write.QueryRow("PRAGMA wal_checkpoint(TRUNCATE)").Scan(&busy, &pages, &copied)
-	return err == nil && busy == 0, err
 }
 
 func (f *file) close() error {

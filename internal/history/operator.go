@@ -64,8 +64,10 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 		if _, err := f.write.ExecContext(ctx, "VACUUM"); err != nil {
 			return fmt.Errorf("the messages are erased, but gaps in the file may still have pieces of them: %w", err)
 		}
-		_, err = f.emptyLog()
-		return err
+		if err := f.emptyLog(); !isLocked(err) { // else the last program that closes the file does it
+			return err
+		}
+		return nil
 	})
 	return removed, err
 }
@@ -160,12 +162,12 @@ func (f *file) scrub(ctx context.Context) error {
 // awaitEmptyLog empties SQLite's log of changes as soon as nobody reads from it.
 func (f *file) awaitEmptyLog(ctx context.Context) error {
 	for until := time.Now().Add(lockTime); ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-		if empty, err := f.emptyLog(); empty || err != nil && !isLocked(err) {
+		if empty, err := f.shrinkLog(); empty || err != nil && !isLocked(err) {
 			return err
 		}
 		if time.Now().After(until) {
 			return errors.New("the messages are erased, but their bytes are still on the disk: " +
-				"somebody reads all the time; try again later")
+				"somebody reads all the time, or has read for long; try again later")
 		}
 	}
 	return ctx.Err()

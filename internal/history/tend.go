@@ -67,10 +67,10 @@ func (l *Log) tendLog() {
 		if isLarge {
 			copyInCommits(0)
 		}
-		_, _ = l.file.copyLog()
+		_ = l.file.copyLog()
 		if isLarge {
 			defer l.turns.all()()
-			if empty, _ := l.file.emptyLog(); !empty {
+			if _, err := l.file.shrinkLog(); err != nil {
 				return
 			}
 		}

@@ -82,6 +82,28 @@ func TestLogShrinks(t *testing.T) {
 	}
 }
 
+// Senders wait while the system frees a part of the log. So neither the server nor a commit frees
+// a large log at once.
+func TestLargeLogShrinksInSteps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file})
+		m.say("hi").Stored()
+		end := holdSnapshot(t, file)
+		edit(t, file, "CREATE TABLE ballast AS SELECT zeroblob(?)", 5*history.LogStep/2)
+		end()
+		until := time.Now().Add(time.Minute)
+		for size := logSize(t, file); size > history.LogStep; {
+			time.Sleep(300 * time.Millisecond) //nolint:forbidigo // in a bubble
+			m.say("more").Stored()
+			before := size
+			if size = logSize(t, file); before-size > history.LogStep || time.Now().After(until) {
+				t.Fatalf("the log had %d bytes, and now has %d", before, size)
+			}
+		}
+	})
+}
+
 // Members that query the history without a pause do not let the log of changes grow
 // without limit.
 func TestLookersLetTheLogShrink(t *testing.T) {

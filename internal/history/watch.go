@@ -66,7 +66,7 @@ func (l *Log) followMove() {
 	if info, _ := os.Stat(l.lock.name); os.SameFile(info, l.lock.held) {
 		l.file.followed.Store(false)
 	} else if l.file.awaitDisk(closeTime) == nil && !l.file.followed.Swap(true) {
-		if empty, _ := l.file.truncateLog(); !empty {
+		if l.file.emptyLog() != nil {
 			l.file.followed.Store(false)
 		}
 	}

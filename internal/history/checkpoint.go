@@ -1,0 +1,67 @@
+package history
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+)
+
+// logLimit is how large SQLite's log of changes, the -wal file, may become before a server shrinks
+// it. It is also the most that it shrinks at once, because senders wait meanwhile: the system
+// needed up to 0.2 s to free 75 MiB.
+const logLimit = 8 << 20
+
+var errLogInUse = errors.New("somebody still uses the log of changes")
+
+// checkpoint copies the log into the file, in one of SQLite's modes. It returns errLogInUse unless
+// it has copied all: other programs may still read older pages of the file.
+func checkpoint(db *sql.DB, mode string) error {
+	var busy, pages, copied int
+	err := db.QueryRow("PRAGMA wal_checkpoint("+mode+")").Scan(&busy, &pages, &copied)
+	if err == nil && (busy != 0 || copied != pages) {
+		return errLogInUse
+	}
+	return err
+}
+
+// copyLog copies the log without locking the file.
+func (f *file) copyLog() error {
+	if err := f.awaitDisk(answerTime); err != nil {
+		return err
+	}
+	return checkpoint(f.read, "PASSIVE")
+}
+
+// emptyLog copies and empties the log. The file is locked for as long as that takes.
+func (f *file) emptyLog() error { return checkpoint(f.write, "TRUNCATE") }
+
+// shrinkLog copies the log, and frees up to logLimit bytes of it. It locks the file only briefly.
+func (f *file) shrinkLog() (empty bool, err error) {
+	if err := f.copyLog(); err != nil {
+		return false, err
+	}
+	log, err := f.log.Stat()
+	if err != nil {
+		return false, err
+	}
+	if log.Size() > logLimit {
+		return false, f.truncateLog(log.Size() - logLimit)
+	}
+	err = f.emptyLog()
+	return err == nil, err
+}
+
+// truncateLog shortens the log to size. SQLite does that in the first commit after a restart of
+// the log. If that commit is another program's, the log stays as it is.
+func (f *file) truncateLog(size int64) error {
+	limit := func(size int64) error {
+		_, err := f.write.Exec(fmt.Sprint("PRAGMA journal_size_limit = ", size))
+		return err
+	}
+	err := errors.Join(limit(size), checkpoint(f.write, "RESTART"))
+	if err == nil {
+		_, err = f.write.Exec(fmt.Sprint("PRAGMA application_id = ", applicationID)) // a commit that changes nothing
+		f.followed.Store(false)
+	}
+	return errors.Join(err, limit(-1))
+}
