@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -13,27 +14,48 @@ import (
 	"parley/proto"
 )
 
+// checkSplits runs a check against a server that takes each read for a line. For the first lucky
+// splits, it gets both parts with one read.
+func checkSplits(t *testing.T, id string, lucky int32) (result conform.Result) {
+	t.Helper()
+	var splits atomic.Int32
+	serve := func(conn net.Conn) {
+		read, line := make([]byte, 1000), ""
+		for n, err := conn.Read(read); err == nil; n, err = conn.Read(read) {
+			line += string(read[:n])
+			switch {
+			case line == "help\n":
+				io.WriteString(conn, proto.HelpAnswer)
+			case !strings.HasSuffix(line, "\n") && splits.Add(1) <= lucky:
+				continue
+			default:
+				io.WriteString(conn, proto.CmdUnsupported)
+			}
+			line = ""
+		}
+	}
+	dial := func(context.Context, string) (net.Conn, error) {
+		here, there := net.Pipe()
+		go serve(there)
+		return here, nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		results := run(t, aboutLines(), conform.Options{Dial: dial, Only: []string{id}, Once: true, Workers: 1}).Results
+		result = results[slices.IndexFunc(results, func(r conform.Result) bool { return r.Check.ID == id })]
+	})
+	return result
+}
+
 // The answer to the check's own help is not a third answer to a split line.
 func TestSplitCountsAnswers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		dial := func(context.Context, string) (net.Conn, error) {
-			here, there := net.Pipe()
-			go func() {
-				read := make([]byte, 1000)
-				for n, err := there.Read(read); err == nil; n, err = there.Read(read) {
-					answer := proto.CmdUnsupported
-					if string(read[:n]) == "help\n" {
-						answer = proto.HelpAnswer
-					}
-					io.WriteString(there, answer)
-				}
-			}()
-			return here, nil
-		}
-		results := run(t, aboutLines(), conform.Options{Dial: dial, Only: []string{"cut-unknown"}, Once: true, Workers: 1}).Results
-		i := slices.IndexFunc(results, func(r conform.Result) bool { return r.Check.ID == "cut-unknown" })
-		if r := results[i]; !strings.HasPrefix(r.Cause, "it answered twice") {
-			t.Errorf("%s: %s; the cause is %q", r.Check.ID, r.Message, r.Cause)
-		}
-	})
+	if r := checkSplits(t, "cut-unknown", 0); !strings.HasPrefix(r.Cause, "it answered twice") {
+		t.Errorf("%s; the cause is %q", r.Message, r.Cause)
+	}
+}
+
+// A server does not pass by luck because a short line has few places to split.
+func TestShortLineIsSplitOften(t *testing.T) {
+	if r := checkSplits(t, "cut-help", 10); !strings.HasPrefix(r.Cause, "it answered twice") {
+		t.Errorf("%s: %s; the cause is %q", r.Status, r.Message, r.Cause)
+	}
 }
