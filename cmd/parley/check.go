@@ -88,8 +88,8 @@ func newCheckFlags() *checkFlags {
 }
 
 // serverLimit is the default time limit for checking a server. A correct one takes less
-// than half a minute. One that is wrong in many ways is started again after each failure.
-const serverLimit = 5 * time.Minute
+// than half a minute. With any other, the report comes within two minutes (decision 47).
+const serverLimit = 110 * time.Second
 
 // register adds the flags. limit is the default for the whole run; 0 is none.
 func (f *checkFlags) register(flags *pflag.FlagSet, limit time.Duration) {

@@ -63,17 +63,23 @@ func (c *clock) watch() (wasBusy func() bool) {
 // within returns a context that ends after d on this clock, or with ctx.
 func (c *clock) within(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
+	stop := c.after(d, cancel)
+	return ctx, func() { stop(); cancel() }
+}
+
+// after calls do when d has passed on this clock, unless stop is called first.
+func (c *clock) after(d time.Duration, do func()) (stop func()) {
 	end := c.look() + d
 	var timer *time.Timer
 	timer = time.AfterFunc(math.MaxInt64, func() {
 		if left := end - c.look(); left > 0 {
 			timer.Reset(left)
 		} else {
-			cancel()
+			do()
 		}
 	})
 	timer.Reset(d) // only now may the function read the variable
-	return ctx, func() { timer.Stop(); cancel() }
+	return func() { timer.Stop() }
 }
 
 // every calls do at an interval, in a goroutine, until stop is called.
@@ -99,18 +105,18 @@ func every(interval time.Duration, do func()) (stop func()) {
 type limitError struct{ limit time.Duration }
 
 func (e limitError) Error() string {
-	return fmt.Sprintf("the checks did not finish within %v; raise --limit to give them more time", e.limit)
+	return fmt.Sprintf("the checks did not finish within %v; raise --limit to give them more time, or look for a sleep in the program", e.limit)
 }
 
-// limited returns a context that ends after limit; 0 is no limit. The context has no
-// deadline, because a dialer would then fail a moment before the context ends.
-func limited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+// limited returns a context that ends after limit on this clock; 0 is no limit. The context
+// has no deadline, because a dialer would then fail a moment before the context ends.
+func (c *clock) limited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if limit == 0 {
 		return ctx, func() {}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(limit, func() { cancel(limitError{limit}) })
-	return ctx, func() { timer.Stop(); cancel(nil) }
+	stop := c.after(limit, func() { cancel(limitError{limit}) })
+	return ctx, func() { stop(); cancel(nil) }
 }
 
 // whyOver returns why the run of ctx has ended.

@@ -34,6 +34,33 @@ func TestClock(t *testing.T) {
 	}
 }
 
+// The limit of a run does not count the time that a busy machine has taken from the checker.
+func TestLimitOnABusyMachine(t *testing.T) {
+	for missed, want := range map[time.Duration]Status{0: Skipped, 2 * time.Second: Passed} {
+		synctest.Test(t, func(t *testing.T) {
+			check := &Check{ID: "slow", Target: Client, TestClient: func(t *ClientT) {
+				t.Pause(2 * time.Second)
+				t.clock.miss(missed)
+				t.Pause(2 * time.Second)
+			}}
+			report, err := Run(t.Context(), Client, []*Check{check}, Options{Programs: noPrograms{}, Limit: 3 * time.Second})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := report.Results[0].Status; got != want || (report.Broken == "") != (want == Passed) {
+				t.Errorf("missed %v: %s; broken: %q", missed, got, report.Broken)
+			}
+		})
+	}
+}
+
+// miss pretends that the checker could not run for d.
+func (c *clock) miss(d time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counted -= d
+}
+
 // noPrograms is for checks that start none.
 type noPrograms struct{ rig.Programs }
 
@@ -54,9 +81,7 @@ func TestBusyMachine(t *testing.T) {
 				tries++
 				time.Sleep(time.Second) //nolint:forbidigo // in a synctest bubble
 				if test.busy {
-					t.clock.mu.Lock()
-					t.clock.counted -= time.Second / 2
-					t.clock.mu.Unlock()
+					t.clock.miss(time.Second / 2)
 				}
 				if tries <= test.fails {
 					t.Fail(Timeout, "an answer", "it hangs")

@@ -27,6 +27,28 @@ func TestLimit(t *testing.T) {
 	}
 }
 
+// A check that the limit ends has neither passed nor failed, whatever it waits for.
+func TestLimitWhileWaiting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := conform.Options{Limit: conform.Silence / 2, Dial: func(context.Context, string) (net.Conn, error) {
+			here, _ := net.Pipe()
+			return here, nil
+		}}
+		report := runWith(t.Context(), t, opts,
+			check("silence", func(t *conform.ServerT) { t.Dial("alice") }),
+			check("read", func(t *conform.ServerT) { t.Dial("alice").ExpectLine("hello") }),
+			check("write", func(t *conform.ServerT) { t.Dial("alice").Send("hello") }))
+		for _, r := range report.Results {
+			if r.Status != conform.Skipped || r.Excused || !strings.Contains(r.Message, "--limit") {
+				t.Errorf("%s: %s: %s", r.Check.ID, r.Status, r.Message)
+			}
+		}
+		if report.Took > time.Second {
+			t.Errorf("the run took %v", report.Took)
+		}
+	})
+}
+
 // If the limit ends a check while it connects, there is no verdict on the server. A
 // dialer gives up at its context's deadline, a moment before the context ends.
 func TestLimitWhileConnecting(t *testing.T) {

@@ -35,7 +35,7 @@ type Options struct {
 	Timeout   time.Duration             // how long a reply may take; default [DefaultTimeout]
 	SpamBlock time.Duration             // how long the server blocks for spam (P-60); default [DefaultSpamBlock]
 	Workers   int                       // number of checks in parallel; default [DefaultWorkers]
-	Limit     time.Duration             // how long the whole run may take; 0 is no limit
+	Limit     time.Duration             // how long the whole run may take on a quiet machine; 0 is no limit
 	Once      bool                      // does not repeat failed checks, so chance may decide
 	Again     func(flags string) string // returns the command that repeats this run with more flags, for reports
 

@@ -24,18 +24,18 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 		return nil, err
 	}
 	opts = opts.orDefaults()
-	ctx, cancel := limited(ctx, opts.Limit)
-	defer cancel()
-	ctx, giveUp := context.WithCancel(ctx)
-	defer giveUp()
 	r := &run{
-		ctx: ctx, giveUp: giveUp, target: target, opts: &opts, checks: checks, host: host{program: opts.Server},
+		target: target, opts: &opts, checks: checks, host: host{program: opts.Server},
 		ended: make(map[string]chan struct{}), results: make(map[string]Result),
 	}
+	defer r.clock.start()()
+	ctx, cancel := r.clock.limited(ctx, opts.Limit)
+	defer cancel()
+	r.ctx, r.giveUp = context.WithCancel(ctx)
+	defer r.giveUp()
 	defer r.host.stop()
 	r.fence.Store(fenceOf(target, opts.Step))
 	defer r.reportWaits()()
-	defer r.clock.start()()
 	began := time.Now()
 	r.together()
 	r.alone = true
