@@ -88,7 +88,7 @@ users of this machine can read arguments, but not the environment.`,
 		},
 	}
 	clusterFlags(cmd.Flags(), &opts)
-	return cmd
+	return abandonable(cmd)
 }
 
 // printCluster writes a report as tables. It fails if a node does not answer.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/proto"
@@ -37,4 +38,19 @@ func TestOneInterruptIsEnough(t *testing.T) {
 		}
 		end()
 	}
+}
+
+func TestCleanupIsNotAbandoned(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		interrupt()
+		err := interruptible(ctx, func(ctx context.Context) error {
+			<-ctx.Done()
+			<-time.After(time.Hour)
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -70,7 +70,11 @@ func run(ctx context.Context, args []string, w world) int {
 	root.SetIn(w.in)
 	root.SetOut(w.out)
 	root.SetErr(w.err)
-	cmd, err := root.ExecuteContextC(ctx)
+	var cmd *cobra.Command
+	err := interruptible(ctx, func(ctx context.Context) (err error) {
+		cmd, err = root.ExecuteContextC(ctx)
+		return err
+	})
 	own, isOwn := errors.AsType[exitError](err)
 	switch {
 	case err == nil:

@@ -170,6 +170,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	if err != nil {
 		return f.explain(err)
 	}
+	_ = ctx.Err() // clients can connect now, so a signal must stop the server in order: see interruptible
 	op := &operator{w: w, server: srv, log: f.logger(log, slog.LevelInfo), level: level, life: ctx, values: f.values()}
 	stopControl, err := op.listen(f)
 	if err != nil {

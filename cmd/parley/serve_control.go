@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"parley/internal/access"
+	"parley/internal/blocking"
 	"parley/internal/control"
 	"parley/internal/server"
 )
@@ -124,7 +125,8 @@ func (o *operator) reload(ctx context.Context) (reply control.Reply, err error) 
 	for _, group := range f.groups() {
 		f.settings.flags.AddFlagSet(group)
 	}
-	if err := errors.Join(f.settings.flags.Parse(o.w.args), o.read(ctx, &f)); err != nil {
+	read := func() error { return errors.Join(f.settings.flags.Parse(o.w.args), f.read(o.w.environ)) }
+	if err := blocking.Call(ctx, read); err != nil {
 		return reply, err
 	}
 	renewed, err := o.server.Reload(ctx, f.opts)
@@ -142,18 +144,6 @@ func (o *operator) reload(ctx context.Context) (reply control.Reply, err error) 
 const fileTime = 20 * time.Second
 
 var errSlowFiles = errors.New("reading the settings takes too long: they and the files that they name must be regular files on a working disk")
-
-// read completes f. It cannot cancel the read of a pipe or a network disk, so it may abandon that.
-func (o *operator) read(ctx context.Context, f *serveFlags) error {
-	result := make(chan error, 1)
-	go func() { result <- f.read(o.w.environ) }()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
 
 // adopt notes the values that a reload has applied, and reports what has become of each.
 func (o *operator) adopt(values map[string]string, renewed bool) control.Reply {

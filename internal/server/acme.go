@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/crypto/acme"
 	"golang.org/x/crypto/acme/autocert"
 
+	"parley/internal/blocking"
 	"parley/internal/web"
 )
 
@@ -61,15 +63,15 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 		}
 		return config, nil
 	}
-	c.follow = func(stop <-chan struct{}) {
-		for c.obtain(manager, a.Host, stop) {
+	c.follow = func(ctx context.Context) {
+		for c.obtain(ctx, manager, a.Host) {
 			pause := askAgain
 			if pair := c.current.Load(); pair != nil { // private authorities issue some for minutes
 				pause = min(pause, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/10)
 			}
 			select {
 			case <-time.After(pause):
-			case <-stop:
+			case <-ctx.Done():
 				return
 			}
 		}
@@ -78,15 +80,15 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 }
 
 // obtain takes the newest certificate from autocert, which orders and renews it. It returns
-// false if stop comes first. An order cannot be cancelled, but ends within five minutes.
-func (c *certificate) obtain(manager *autocert.Manager, host string, stop <-chan struct{}) bool {
+// false if ctx ends first. An order cannot be cancelled, but ends within five minutes.
+func (c *certificate) obtain(ctx context.Context, manager *autocert.Manager, host string) bool {
 	var pair *tls.Certificate
-	var err error
-	order := func() {
+	err := blocking.Call(ctx, func() (err error) {
 		ecdsa := []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256} // else the key would be RSA
 		pair, err = manager.GetCertificate(&tls.ClientHelloInfo{ServerName: host, CipherSuites: ecdsa})
-	}
-	if !finishes(stop, order) {
+		return err
+	})
+	if ctx.Err() != nil {
 		return false
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"crypto"
 	"crypto/tls"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"parley/internal/blocking"
 	"parley/internal/wire"
 )
 
@@ -20,8 +22,8 @@ const lookAgain = 2 * time.Second
 // the server runs. New connections use the new one; existing connections are not
 // affected.
 type certificate struct {
-	certFile, keyFile string                     // empty if it has another source
-	follow            func(stop <-chan struct{}) // replaces current whenever the source has a new one
+	certFile, keyFile string                // empty if it has another source
+	follow            func(context.Context) // replaces current whenever the source has a new one
 	log               *slog.Logger
 	current           atomic.Pointer[tls.Certificate]
 	signing           chan struct{} // the places of handshakes that are signed now
@@ -64,36 +66,20 @@ func (c *certificate) load() error {
 	return nil
 }
 
-// watch reloads changed files until stop is closed. If the new pair does not work, the
+// watch reloads changed files until ctx ends. If the new pair does not work, the
 // old one stays in use.
-func (c *certificate) watch(stop <-chan struct{}) {
+func (c *certificate) watch(ctx context.Context) {
 	ticker := time.NewTicker(lookAgain)
 	defer ticker.Stop()
 	for {
 		select {
-		case <-stop:
+		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			if !finishes(stop, c.look) {
+			if blocking.Call(ctx, func() error { c.look(); return nil }) != nil {
 				return
 			}
 		}
-	}
-}
-
-// finishes runs work that cannot be cancelled, such as a read from a network disk. If stop comes
-// first, it abandons the work and returns false.
-func finishes(stop <-chan struct{}, work func()) bool {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		work()
-	}()
-	select {
-	case <-done:
-		return true
-	case <-stop:
-		return false
 	}
 }
 

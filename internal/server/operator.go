@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/internal/access"
+	"parley/internal/blocking"
 	"parley/internal/control"
 	"parley/internal/session"
 	"parley/proto"
@@ -48,15 +49,14 @@ func (s *Server) Operate(ctx context.Context, r control.Request) (reply control.
 func (s *Server) saveBans(ctx context.Context, bans access.Bans) error {
 	earlier, done := s.bansSaved, make(chan struct{})
 	s.bansSaved = done
-	var err error
-	save := func() {
+	err := blocking.Call(ctx, func() error {
 		defer close(done)
 		if earlier != nil {
 			<-earlier
 		}
-		err = bans.Save(s.bansFile)
-	}
-	if !finishes(ctx.Done(), save) {
+		return bans.Save(s.bansFile)
+	})
+	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("the disk of %s does not answer", s.bansFile)
 	}
 	return err

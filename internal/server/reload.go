@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"parley/internal/blocking"
 	"parley/internal/session"
 	"parley/proto"
 )
@@ -18,11 +19,7 @@ var Reloadable = []string{
 // error, nothing has changed. It is an [*OptionError], or the cause of ctx if files take too long.
 func (s *Server) Reload(ctx context.Context, opts Options) (renewed bool, _ error) {
 	before := s.Certificate()
-	var err error
-	if !finishes(ctx.Done(), func() { err = s.readFiles(opts) }) {
-		return false, context.Cause(ctx)
-	}
-	if err != nil {
+	if err := blocking.Call(ctx, func() error { return s.readFiles(opts) }); err != nil {
 		return false, err
 	}
 	s.loop.Do(func() {

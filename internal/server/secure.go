@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"crypto/x509"
 
 	"parley/internal/wire"
@@ -22,7 +23,7 @@ func (o *Options) validateTLS() error {
 
 // openTLS sets up the certificate, if the options have a source for one.
 func (s *Server) openTLS(opts Options) (err error) {
-	c := &certificate{log: s.log, signing: wire.SignerPlaces(), follow: func(<-chan struct{}) {}}
+	c := &certificate{log: s.log, signing: wire.SignerPlaces(), follow: func(context.Context) {}}
 	config := c.config()
 	var option string
 	switch {

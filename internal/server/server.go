@@ -347,7 +347,7 @@ func (s *Server) Start() {
 		}
 	}
 	if s.certificate != nil {
-		s.running.Go(func() { s.certificate.follow(s.accepting.Done()) })
+		s.running.Go(func() { s.certificate.follow(s.accepting) })
 	}
 }
 
