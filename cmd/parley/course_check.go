@@ -77,7 +77,7 @@ quits. The key d shows the details of a failure: its rule and its bytes.`,
 			if keyboard, ok := w.in.(*os.File); ok && project.Terminal {
 				if raw, err := terminal.MakeRaw(keyboard, w.out); err == nil {
 					defer raw.Close()
-					keys, project.Out = terminal.Presses(keyboard), rawTerminal{w.out}
+					keys, project.Out = terminal.Presses(keyboard, raw.Suspend), rawTerminal{w.out}
 				}
 			}
 			project.Watch(cmd.Context(), part, keysOf(cmd.Context(), keys))

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"parley/internal/blocking"
 	"parley/internal/course"
 )
 
@@ -77,15 +79,14 @@ func (w world) showHints(ctx context.Context, hints []string) {
 	if !ok || !isTerminal(keyboard) || w.terminal(w.out) == nil {
 		return
 	}
-	for keys := keysOf(ctx, keyboard); len(hints) > 1; {
-		hints = hints[1:]
+	lines := bufio.NewReader(keyboard)
+	enter := func() error { _, err := lines.ReadString('\n'); return err }
+	for _, hint := range hints[1:] {
 		fmt.Fprint(w.out, "\nPress Enter for the next hint, or Ctrl-C to think about it. ")
-		select {
-		case <-keys:
-		case <-ctx.Done():
+		if blocking.Call(ctx, enter) != nil {
 			fmt.Fprintln(w.out)
 			return
 		}
-		fmt.Fprintln(w.out, "\n"+hints[0])
+		fmt.Fprintln(w.out, "\n"+hint)
 	}
 }

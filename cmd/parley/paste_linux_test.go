@@ -87,3 +87,25 @@ func TestWatchIgnoresPastes(t *testing.T) {
 	c.press("\x03")
 	c.exits(exitOK)
 }
+
+func TestWatchTakesCtrlZ(t *testing.T) {
+	t.Chdir(t.TempDir())
+	os.WriteFile("project.toml", nil, 0o600)
+	c := newConsole(t, "", "course", "watch")
+	c.shows("q quit")
+	c.press("\x1a") // without a shell, the program continues at once
+	c.await("a terminal that was restored and taken again", func() bool {
+		return strings.Contains(c.output.String(), "\x1b[?2004l") && c.marksPastes()
+	})
+}
+
+func TestHintEndsAtCtrlD(t *testing.T) {
+	t.Chdir(t.TempDir())
+	os.WriteFile("project.toml", []byte(`language = "python"`), 0o600)
+	c := newConsole(t, "", "course", "hint", "client", "3")
+	c.press("\r")
+	c.shows("(?s)Press Enter.*Press Enter")
+	c.press("\x04")
+	c.await("the end of the question's line", func() bool { return strings.HasSuffix(c.output.String(), "about it. \r\n") })
+	c.exits(exitOK)
+}

@@ -61,7 +61,7 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 		case ctrlC:
 			interrupt()
 		case ctrlZ:
-			e.mode.Suspend(true)
+			e.Suspend()
 		default:
 			e.typed.keys <- entry{key, err}
 		}

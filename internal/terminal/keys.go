@@ -106,18 +106,27 @@ func (k *Keys) sequence() string {
 }
 
 // Presses returns the keys of in without pastes, for a program in which each key is a command.
-// Keys that arrive together count as a paste too, except for a last Ctrl+C.
-func Presses(in io.Reader) io.Reader {
-	return presses{NewKeys(in, func([]string) string { return "" })}
+// Keys that arrive together count as a paste too, except for a last Ctrl+C. Ctrl+Z calls suspend.
+func Presses(in io.Reader, suspend func()) io.Reader {
+	return presses{NewKeys(in, func([]string) string { return "" }), suspend}
 }
 
-type presses struct{ *Keys }
+type presses struct {
+	*Keys
+	suspend func()
+}
 
 func (p presses) Read(b []byte) (int, error) {
 	return refill(&p.unread, func() (string, error) {
 		first := p.in.Buffered() == 0
 		key, err := p.next()
-		if last := p.in.Buffered() == 0; last && (first || key == ctrlC) {
+		if key == "" && p.in.Buffered() == 1 { // only the next key shows that Esc was alone
+			key, err = p.next()
+		}
+		switch last := p.in.Buffered() == 0; {
+		case last && key == ctrlZ:
+			p.suspend()
+		case last && (first || key == ctrlC):
 			return key, err
 		}
 		return "", err

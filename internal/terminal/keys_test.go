@@ -39,10 +39,10 @@ func TestAltKeys(t *testing.T) {
 
 func TestPresses(t *testing.T) {
 	var reads []io.Reader
-	for _, read := range []string{"h", "quad", "\x1b[200~", "q", "\x1b[201~", "\r", "aa\x03"} {
+	for _, read := range []string{"h", "quad", "\x1b[200~", "q", "\x1b[201~", "\x1b", "\r", "aa\x03"} {
 		reads = append(reads, strings.NewReader(read))
 	}
-	if got, err := io.ReadAll(terminal.Presses(io.MultiReader(reads...))); string(got) != "h\r\x03" || err != nil {
+	if got, err := io.ReadAll(terminal.Presses(io.MultiReader(reads...), nil)); string(got) != "h\r\x03" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

@@ -37,6 +37,9 @@ func MakeRaw(in *os.File, out io.Writer) (*Raw, error) {
 	return r, nil
 }
 
+// Suspend does what Ctrl+Z does outside raw mode. It returns when the job continues.
+func (r *Raw) Suspend() { r.mode.Suspend(true) }
+
 // Close restores the terminal.
 func (r *Raw) Close() {
 	signal.Stop(r.suspended)
