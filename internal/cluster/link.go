@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -40,8 +39,7 @@ type link struct {
 	// that have left must not wait behind those of new ones (P-11).
 	claims, releases chan struct{}
 
-	running  sync.WaitGroup // all goroutines of the link
-	afterGap atomic.Uint64  // the sequence that followed the latest gap in the log of messages
+	running sync.WaitGroup // all goroutines of the link
 
 	// Owned by the loop.
 	presence *presence
@@ -228,7 +226,7 @@ func (l *link) every(d time.Duration, do func() error) {
 func (l *link) watch() {
 	opts := &l.room.opts
 	l.every(opts.Lease*3/10, l.lease)
-	l.every(Patience/4, l.settleMessages)
+	l.every(Patience/4, l.checkMessages)
 	seen := time.Now()
 	l.every(opts.Grace/8, func() error {
 		if l.nats.Connected() {

@@ -31,7 +31,7 @@ type pendingBlock struct {
 	since time.Time
 	reply func(n int)
 
-	sequence atomic.Uint64 // in the log; 0 until NATS has answered
+	stored atomic.Bool // NATS has acknowledged it
 }
 
 // Publish delivers b to all members of all nodes except from, and replies with their number
@@ -48,28 +48,36 @@ func (r *Room) Publish(from *hub.Member, b *hub.Block, reply func(n int)) {
 	id := r.ownPrefix() + strconv.FormatUint(r.count, 36)
 	r.pending[id] = own
 	l.running.Go(func() {
-		sequence, _ := l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
-		if own.sequence.Store(sequence); l.skipped(own) {
-			r.opts.Do(l.publishSkipped)
-		}
+		_, err := l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
+		own.stored.Store(err == nil)
 	})
 }
 
-// skipped reports whether the log may have dropped a block before this node has read it.
-func (l *link) skipped(own *pendingBlock) bool {
-	sequence := own.sequence.Load()
-	return sequence > 0 && sequence < l.afterGap.Load()
-}
-
-// publishSkipped delivers to our own members the blocks that the log will not bring back.
-func (l *link) publishSkipped() {
+// checkMessages waits until this node has read the log of messages. If a block of ours was stored
+// before and has not come back, the log has dropped it. Our own members then get it without an ID.
+func (l *link) checkMessages() error {
 	r := l.room
-	for _, id := range slices.Sorted(maps.Keys(r.pending)) {
-		if own := r.pending[id]; l.skipped(own) {
-			delete(r.pending, id)
-			r.publishLocally(own)
+	var stored []string
+	r.opts.Do(func() {
+		for id, own := range r.pending {
+			if own.stored.Load() {
+				stored = append(stored, id)
+			}
 		}
+	})
+	if err := l.settleMessages(); err != nil {
+		return err
 	}
+	slices.Sort(stored)
+	r.opts.Do(func() {
+		for _, id := range stored {
+			if own := r.pending[id]; own != nil {
+				delete(r.pending, id)
+				r.publishLocally(own)
+			}
+		}
+	})
+	return nil
 }
 
 func (r *Room) ownPrefix() string { return r.self.Node + "." + r.self.Start + "." }
@@ -104,8 +112,6 @@ func (l *link) deliver(e Entry) (backlog int) {
 	at := proto.Stamp{ID: idOf(r.base, e.Sequence), Time: r.latest.UTC().Format(proto.TimeLayout)}
 	if e.Sequence > r.delivered.now()+1 { // the log has dropped what our members have missed
 		r.history.Start(at.ID)
-		l.afterGap.Store(e.Sequence)
-		l.publishSkipped()
 	}
 	b, from, n := hub.NewBlock(e.Value, countLines(e.Value)), (*hub.Member)(nil), 0
 	own := r.pending[e.ID]

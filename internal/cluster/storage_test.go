@@ -67,10 +67,16 @@ func (l laggard) Follow(ctx context.Context, from cluster.Log, sequence uint64) 
 }
 
 // The log drops a message before the node of its sender has read it. The sender still gets an
-// answer.
+// answer, whether or not another message follows.
 //
 // Rules: P-43
 func TestStreamDropsWhileBehind(t *testing.T) {
+	t.Run("replaced", func(t *testing.T) { streamDropsWhileBehind(t, func(e *ear) { e.says("second") }) })
+	t.Run("deleted", func(t *testing.T) { streamDropsWhileBehind(t, func(e *ear) { e.room.Delete(1) }) })
+}
+
+func streamDropsWhileBehind(t *testing.T, drop func(*ear)) {
+	t.Parallel()
 	nats := startNATS(t, t.TempDir(), 0)
 	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1}
 	opts.Retention.Lines = 1
@@ -88,7 +94,7 @@ func TestStreamDropsWhileBehind(t *testing.T) {
 		slow.Publish(sender.in, hub.NewBlock([]byte("msg amy first\n"), 1), func(int) { answered.Store(true) })
 	})
 	quick.hears("msg amy first")
-	quick.says("second")
+	drop(quick)
 	allow()
 	eventually(t, "the sender has an answer", answered.Load)
 }
