@@ -85,7 +85,12 @@ func (l *link) send(to identity, sent privateMessage) (delivered string, err err
 	switch {
 	case delivered == nobody:
 		return "", ErrNobody
-	case err != nil && !errors.Is(err, ErrNobody):
+	case err == nil: // the time goes to the sender, and anybody who can write to NATS may have answered
+		if at, _ := time.Parse(proto.TimeLayout, delivered); at.Format(proto.TimeLayout) != delivered {
+			stats.Invalid.Add(1)
+			return "", errors.New("the answer is not a time")
+		}
+	case !errors.Is(err, ErrNobody):
 		stats.Unanswered.Add(1)
 	}
 	return delivered, err
