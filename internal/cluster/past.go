@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"math"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // archive reads messages that are older than the node's memory from the log of messages. While
-// the node is partitioned, the archive is empty and reports a gap.
+// the node is partitioned, the archive is unreachable and reports a gap.
 type archive struct{ room *Room }
 
 // oneRead is how many blocks are read in one go at most.
@@ -78,7 +79,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 	p, cancel, err := a.open(ctx)
 	defer cancel()
 	if p == nil || err != nil {
-		return nil, err
+		return nil, cmp.Or(err, history.ErrUnreachable)
 	}
 	var newer []history.Message
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {

@@ -54,3 +54,25 @@ func TestShortPageReadsLittle(t *testing.T) {
 		}
 	}
 }
+
+// Clients take an empty block for the start of the history, so a partitioned node refuses instead.
+//
+// Rules: X-6
+func TestOlderMessagesWhilePartitioned(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, cluster.Options{Remember: 1, Grace: 100 * time.Millisecond})
+	a := join(t, one)
+	a.says("only in NATS")
+	a.says("in memory")
+	newest := one.History().Newest()
+	nats.Shutdown()
+	eventually(t, "the node is partitioned", func() bool { return one.Partitioned() != nil })
+	for _, page := range []proto.Page{{N: 10}, {Range: proto.Before, ID: newest + 1, N: 10}} {
+		if got := history(t, one, page); !strings.HasPrefix(got, "history 1\n") {
+			t.Errorf("%+v: got %q", page, got)
+		}
+	}
+	if got, err := one.History().Page(t.Context(), nil, proto.Page{Range: proto.Before, ID: newest, N: 10}, newest); err == nil {
+		t.Errorf("got %q", got)
+	}
+}

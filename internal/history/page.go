@@ -8,6 +8,9 @@ import (
 	"parley/proto"
 )
 
+// ErrUnreachable is the error of [Archive.Before] while only the memory can answer.
+var ErrUnreachable = errors.New("older messages cannot be reached at the moment")
+
 // Page answers history from the messages up to newest, which
 // [History.Newest] returned at the moment that the answer is for. It appends the whole
 // block to dst. The caller has a [History.Turn]. The error is that of the archive, or of
@@ -23,6 +26,7 @@ func (h *History) Search(_ context.Context, dst, _ []byte, _ int64, _ func()) ([
 
 // look bounds a look, and logs once that the archive cannot be read, until it can be. A
 // look that its client has canceled, or made too costly, says nothing about the archive.
+// The owner of an unreachable archive logs that itself.
 func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, error)) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err // it may not even have a turn
@@ -30,7 +34,8 @@ func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, er
 	limited, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
 	block, err := do(limited)
-	if failing := err != nil; ctx.Err() == nil && !errors.Is(err, errCostly) && h.failing.Swap(failing) != failing {
+	expected := errors.Is(err, errCostly) || errors.Is(err, ErrUnreachable)
+	if failing := err != nil; ctx.Err() == nil && !expected && h.failing.Swap(failing) != failing {
 		if failing {
 			h.log.Error("the history cannot be read", "error", err)
 		} else {
@@ -63,6 +68,9 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	case h.archive == nil:
 	case !since && len(found) < p.N:
 		older, err = h.archive.Before(ctx, min(before, oldest), p.N-len(found))
+		if errors.Is(err, ErrUnreachable) && (len(found) > 0 || p.Range == proto.Newest) {
+			err = nil // only an empty block of older messages claims that the history starts here
+		}
 	case since && after+1 < oldest:
 		older, err = h.archive.After(ctx, after, p.N)
 		older = slices.DeleteFunc(older, func(m Message) bool { return m.Stamp.ID >= min(before, oldest) })
