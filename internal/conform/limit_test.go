@@ -49,6 +49,18 @@ func TestLimitWhileWaiting(t *testing.T) {
 	})
 }
 
+// A failure among other checks is not certain until the check has been repeated alone.
+func TestLimitBeforeRepeating(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		report := runWith(t.Context(), t, conform.Options{Limit: time.Second},
+			check("fails", func(t *conform.ServerT) { t.Fail(conform.WrongLine, "yes", "no") }),
+			check("slow", func(t *conform.ServerT) { t.Pause(time.Hour) }))
+		if r := report.Results[0]; r.Status != conform.Failed || !strings.Contains(strings.Join(r.Remarks, ""), "other checks may have caused") {
+			t.Errorf("%s with the remarks %q", r.Status, r.Remarks)
+		}
+	})
+}
+
 // If the limit ends a check while it connects, there is no verdict on the server. A
 // dialer gives up at its context's deadline, a moment before the context ends.
 func TestLimitWhileConnecting(t *testing.T) {

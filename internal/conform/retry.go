@@ -1,6 +1,8 @@
 package conform
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +53,9 @@ func (r *retry) settle(c *Check) {
 	first = r.repeat(&first)
 	if r.isOver() && r.ctx.Err() == nil {
 		first.blameDeath()
+	}
+	if first.Status == Failed && errors.As(context.Cause(r.ctx), new(limitError)) {
+		first.Remarks = append(first.Remarks, "other checks may have caused this failure: no time was left to repeat the check alone")
 	}
 	r.store(&first)
 	r.announce(&first)
