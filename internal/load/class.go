@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"math/rand/v2"
+	"sync"
 	"time"
 )
 
@@ -22,9 +23,11 @@ func (r *run) classScenario(ctx context.Context) (*Report, error) {
 	defer r.closeAll()
 	own := watchOwn()
 	measuring := r.begin(ctx)
+	var arriving sync.WaitGroup
 	for _, c := range r.clients {
-		r.writing.Go(func() { r.attend(measuring, c) })
+		arriving.Go(func() { r.arrive(measuring, c) })
 	}
+	arriving.Wait()
 	r.await(measuring)
 	use := own.stop()
 	r.finish(ctx)
@@ -52,8 +55,8 @@ func (r *run) roleOf(i int) role {
 // chosen selects a percentage of all numbers, evenly.
 func chosen(i, percent int) bool { return (i+1)*percent/100 > i*percent/100 }
 
-// attend runs one client of the class, in its writer.
-func (r *run) attend(ctx context.Context, c *client) {
+// arrive logs in one client of the class when its time has come, and starts its writer.
+func (r *run) arrive(ctx context.Context, c *client) {
 	if !sleepUntil(ctx, r.start.Add(r.joinAt(c.index))) {
 		return
 	}
@@ -66,9 +69,13 @@ func (r *run) attend(ctx context.Context, c *client) {
 		}
 		return
 	}
-	if c.role == deaf {
-		return
+	if c.role != deaf {
+		r.writing.Go(func() { r.attend(ctx, c) })
 	}
+}
+
+// attend is the writer of one client of the class.
+func (r *run) attend(ctx context.Context, c *client) {
 	habits := r.habits(c)
 	c.listening = true
 	go c.listen()
@@ -77,9 +84,10 @@ func (r *run) attend(ctx context.Context, c *client) {
 		return
 	}
 	left := r.opts.total() - time.Since(r.start)
-	short, cancel := context.WithTimeout(ctx, rand.N(max(left, 1)))
+	end := time.Now().Add(rand.N(max(left, 1)))
+	short, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	if r.pace(c).onTime(short, habits) == nil && ctx.Err() == nil {
+	if r.pace(c).onTime(short, habits) == nil && !time.Now().Before(end) {
 		c.vanished.Store(true)
 		c.reset()
 	}

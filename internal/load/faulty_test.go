@@ -319,7 +319,7 @@ func TestServerThatFallsSilent(t *testing.T) {
 		}
 	})
 	o := small(Fanout, r.address())
-	o.Duration, o.Timeout, o.Senders, o.Window = 50*time.Millisecond, 300*time.Millisecond, 1, 4
+	o.Timeout, o.Senders, o.Window = 3*time.Second, 1, 4 // the timeout also limits the logins
 	rep := mustRun(t, o)
 	if n := rep.Lines; n.Unanswered == 0 || n.Unanswered > 4 || n.Lost > 0 || rep.OK {
 		t.Errorf("lines %+v, findings %q", n, rep.Findings)

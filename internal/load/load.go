@@ -121,19 +121,19 @@ func (r *run) now() int64 { return time.Since(r.start).Microseconds() }
 func (r *run) begin(ctx context.Context) context.Context {
 	r.start = time.Now()
 	ctx, r.stop = context.WithCancelCause(ctx)
-	timer := time.AfterFunc(r.opts.total(), func() { r.stop(errTimeUp) })
-	context.AfterFunc(ctx, func() { timer.Stop() })
 	return ctx
 }
 
-// await waits for the end of the measurement. It measures the server's process from
-// the moment when the load is steady.
+// await ends the measurement when its time is up. It measures the server's process from
+// the moment when the load is steady. If that moment comes late, so does the end: otherwise
+// nothing might be left to measure.
 func (r *run) await(measuring context.Context) {
 	sleepUntil(measuring, r.start.Add(r.opts.settling()))
 	r.server.begin(r.tallies)
-	<-measuring.Done()
-	r.measured = time.Since(r.start)
+	sleepUntil(measuring, time.Now().Add(r.opts.total()-r.opts.settling()))
+	r.stop(errTimeUp)
 	r.server.end(r.tallies)
+	r.measured = time.Since(r.start)
 }
 
 // stopCause returns why a measurement ended before its time, or nil. If the user

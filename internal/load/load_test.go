@@ -106,19 +106,40 @@ func TestLatencyWithPolls(t *testing.T) {
 	o.Poll = 5 * time.Millisecond
 	rep := mustRun(t, o)
 	expectFine(t, rep)
-	polls := int64(o.Clients) * int64(o.Duration/o.Poll)
-	if n := rep.Lines; n.Sent == 0 || n.Delivered != n.Sent*int64(o.Clients-1) || n.Requests < polls/2 || n.Requests > 2*polls { // a busy machine may take longer
-		t.Errorf("%+v, want about %d requests", n, polls)
+	most := int64(o.Clients) * int64(rep.Seconds/o.Poll.Seconds()+2)
+	if n := rep.Lines; n.Sent == 0 || n.Delivered != n.Sent*int64(o.Clients-1) || n.Requests < int64(o.Clients) || n.Requests > most {
+		t.Errorf("%+v, want up to %d requests", n, most)
 	}
 	if answers := rep.Lines.Requests + rep.Lines.Sent; rep.Times["answer"].Count != answers || rep.Times["lateness"].Count != answers {
 		t.Errorf("%d answers and %d lines sent, want %d", rep.Times["answer"].Count, rep.Times["lateness"].Count, answers)
 	}
 }
 
+// How many polls a run sends depends on the machine. When they are due does not.
+func TestScheduleOfPolls(t *testing.T) {
+	o := small(Latency, "")
+	o.Poll = time.Minute
+	r := newRun(o, addrPort("127.0.0.1:1"))
+	r.clients = []*client{newClient(r, 0), newClient(r, 1)}
+	r.equip(r.clients[1])
+	if s := r.schedules(r.clients[1])[0]; s.due != o.Poll/2 || s.gap() != o.Poll {
+		t.Errorf("the second of two clients polls after %v, then every %v", s.due, s.gap())
+	}
+}
+
+// The duration of a class begins when all have logged in, however long that takes.
+func TestClassWaitsForLogins(t *testing.T) {
+	o := small(Class, start(t, nil))
+	o.Duration = time.Millisecond
+	if c := mustRun(t, o).Clients; c.Entered != 12 {
+		t.Errorf("clients: %+v", c)
+	}
+}
+
 // TestClassWithoutPolls has clients that send nothing at all.
 func TestClassWithoutPolls(t *testing.T) {
 	o := small(Class, start(t, nil))
-	o.Poll, o.Senders = 0, 2
+	o.Poll, o.Senders, o.Ramp = 0, 2, 200*time.Millisecond
 	rep := mustRun(t, o)
 	expectFine(t, rep)
 	if n := rep.Lines; n.Sent == 0 || n.Requests != 0 {
@@ -138,10 +159,9 @@ func TestIdleSendsNothing(t *testing.T) {
 func TestClass(t *testing.T) {
 	o := small(Class, start(t, nil))
 	o.Clients, o.Drop, o.Deaf, o.Ramp = 20, 25, 10, 200*time.Millisecond
-	o.Duration = 2 * time.Second // all can enter, on a busy machine too
 	rep := mustRun(t, o)
 	expectFine(t, rep)
-	if c := rep.Clients; c.Entered != 20 || c.Deaf != 2 || c.Vanished == 0 || c.Vanished > 5 {
+	if c := rep.Clients; c.Entered != 20 || c.Deaf != 2 || c.Vanished != 5 {
 		t.Errorf("clients: %+v", c)
 	}
 	if n := rep.Lines; n.Sent == 0 || n.Requests == 0 || n.Delivered == 0 {
@@ -155,7 +175,7 @@ func TestClassThatVanishes(t *testing.T) {
 	o.Drop, o.Deaf = 100, 0
 	rep := mustRun(t, o)
 	expectFine(t, rep)
-	if c := rep.Clients; c.Entered != 12 || c.Vanished == 0 {
+	if c := rep.Clients; c.Entered != 12 || c.Vanished != 12 {
 		t.Errorf("clients: %+v", c)
 	}
 }
