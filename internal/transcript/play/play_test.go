@@ -2,13 +2,17 @@ package play_test
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net"
-	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/transcript"
@@ -31,23 +35,15 @@ const supported = "supported help\n"
 func (a answers) serve(conn *net.TCPConn) {
 	defer conn.Close()
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
-		answer, deed, _ := strings.Cut(a[lines.Text()], "\x00")
-		if _, err := conn.Write([]byte(answer)); err != nil {
-			return
-		}
-		switch "\x00" + deed {
-		case hangUp:
-			return
-		case reset:
-			_ = conn.SetLinger(0)
+		answer, last := strings.CutSuffix(a[lines.Text()], hangUp)
+		if _, err := conn.Write([]byte(answer)); err != nil || last {
 			return
 		}
 	}
 }
 
-// start serves connections until the test ends; handlers gives the one for
-// each connection in order, the last for all that follow.
-func start(t *testing.T, handlers ...func(*net.TCPConn)) func(context.Context) (net.Conn, error) {
+// start serves connections until the test ends.
+func start(t *testing.T, handler func(*net.TCPConn)) func(context.Context) (net.Conn, error) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -55,12 +51,11 @@ func start(t *testing.T, handlers ...func(*net.TCPConn)) func(context.Context) (
 	}
 	var group sync.WaitGroup
 	group.Go(func() {
-		for n := 0; ; n++ {
+		for {
 			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			handler := handlers[min(n, len(handlers)-1)]
 			group.Go(func() { handler(conn.(*net.TCPConn)) })
 		}
 	})
@@ -72,6 +67,46 @@ func start(t *testing.T, handlers ...func(*net.TCPConn)) func(context.Context) (
 		var d net.Dialer
 		return d.DialContext(ctx, "tcp", listener.Addr().String())
 	}
+}
+
+// wire is a connection to a table, for tests in a bubble. There, no timeout passes because the
+// machine is busy. An answer can be read as soon as its line is written.
+type wire struct {
+	net.Conn // a pipe on which nothing comes: it has the deadlines
+	server   answers
+	unread   bytes.Buffer
+	end      error
+}
+
+func (w *wire) Write(line []byte) (int, error) {
+	answer, deed, _ := strings.Cut(w.server[strings.TrimSuffix(string(line), "\n")], "\x00")
+	w.unread.WriteString(answer)
+	w.end = cmp.Or(w.end, map[string]error{hangUp: io.EOF, reset: syscall.ECONNRESET}["\x00"+deed])
+	return len(line), nil
+}
+
+func (w *wire) Read(b []byte) (int, error) {
+	switch {
+	case w.unread.Len() > 0:
+		return w.unread.Read(b)
+	case w.end != nil:
+		return 0, w.end
+	}
+	return w.Conn.Read(b)
+}
+
+// playInBubble gives each connection the next server, and the last one to all that follow.
+func playInBubble(t *testing.T, c transcript.Conversation, servers ...answers) (err error) {
+	n := 0
+	dial := func(context.Context) (net.Conn, error) {
+		silent, _ := net.Pipe()
+		n = min(n+1, len(servers))
+		return &wire{Conn: silent, server: servers[n-1]}, nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		err = play.Player{Dial: dial, Timeout: 200 * time.Millisecond}.Play(t.Context(), c)
+	})
+	return err
 }
 
 func conversation(t *testing.T, steps ...string) transcript.Conversation {
@@ -274,9 +309,7 @@ func TestWrongServer(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			player := play.Player{Dial: start(t, test.server.serve), Timeout: 200 * time.Millisecond}
-			err := player.Play(t.Context(), conversation(t, test.steps...))
+			err := playInBubble(t, conversation(t, test.steps...), test.server)
 			var f *play.Failure
 			if !errors.As(err, &f) {
 				t.Fatalf("got %v, want a failure", err)
@@ -292,8 +325,8 @@ func TestWrongServer(t *testing.T) {
 func TestReport(t *testing.T) {
 	long := "msg Al " + strings.Repeat("x", 1000) + "\n"
 	bob := answers{"help": supported + long}
-	dial := start(t, answers{"help": supported, "msg hi": "msgok 1\nhow?\n"}.serve, bob.serve)
-	err := play.Play(t.Context(), dial, conversation(t, "connect alice bob", "alice > msg hi", "alice < msgok 0"))
+	alice := answers{"help": supported, "msg hi": "msgok 1\nhow?\n"}
+	err := playInBubble(t, conversation(t, "connect alice bob", "alice > msg hi", "alice < msgok 0"), alice, bob)
 	const want = `an-id: x.txtar:7: wrong line
   title     A title [P-50]
   step      alice < msgok 0
@@ -342,17 +375,12 @@ func TestContextEndsThePlay(t *testing.T) {
 // A server that does not read fails the step in which it no longer takes
 // bytes.
 func TestServerThatDoesNotRead(t *testing.T) {
-	done := make(chan struct{})
-	server := func(conn *net.TCPConn) {
-		defer conn.Close()
-		_ = conn.SetReadBuffer(4096)
-		<-done
+	dial := func(context.Context) (net.Conn, error) {
+		deaf, _ := net.Pipe()
+		return deaf, nil
 	}
-	dial := start(t, server)
-	t.Cleanup(func() { close(done) }) // before start's own, which waits for the server
-	steps := slices.Repeat([]string{"alice > {x*1048575}"}, 20)
 	player := play.Player{Dial: dial, Timeout: 200 * time.Millisecond}
-	err := player.Play(t.Context(), conversation(t, append([]string{"dial alice"}, steps...)...))
+	err := player.Play(t.Context(), conversation(t, "dial alice", "alice > xxx"))
 	var f *play.Failure
 	if !errors.As(err, &f) || f.Kind != play.Timeout || !strings.HasPrefix(f.Want, `to be read: "xxx`) {
 		t.Errorf("got %v", err)
@@ -363,13 +391,7 @@ func TestServerThatDoesNotRead(t *testing.T) {
 // a success.
 func TestConnectionWithoutHalfClose(t *testing.T) {
 	for _, step := range []string{"half-close", "reset"} {
-		tcp := start(t, right.serve)
-		dial := func(ctx context.Context) (net.Conn, error) {
-			conn, err := tcp(ctx)
-			return struct{ net.Conn }{conn}, err
-		}
-		player := play.Player{Dial: dial, Timeout: 200 * time.Millisecond}
-		err := player.Play(t.Context(), conversation(t, "connect alice", "alice "+step))
+		err := playInBubble(t, conversation(t, "connect alice", "alice "+step), right)
 		if err == nil || !strings.Contains(err.Error(), "this kind of connection cannot") {
 			t.Errorf("%s: got %v", step, err)
 		}
