@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -83,9 +84,20 @@ func start(t *testing.T, m *zoo.Mistake) *zoo.Running {
 	return server
 }
 
-// converse has two clients use every command. A server that does not answer costs a
-// moment, not the test.
-func converse(t *testing.T, address string) {
+// patience returns how long to wait for a program. It is short only if the program may never
+// answer or end. So no verdict depends on the speed of the machine.
+func patience(m *zoo.Mistake) time.Duration {
+	if m.Rule != "" && shown[m.Name] == "" {
+		return time.Second / 2
+	}
+	return time.Minute
+}
+
+// messages matches what a client receives without asking.
+var messages = regexp.MustCompile(`^((priv)?msg .*\n)+$`)
+
+// converse has two clients use every command, each after the answer to the one before.
+func converse(t *testing.T, m *zoo.Mistake, address string) {
 	t.Helper()
 	conns := map[string]net.Conn{}
 	for _, name := range []string{"ann", "bob"} {
@@ -96,17 +108,22 @@ func converse(t *testing.T, address string) {
 		defer c.Close()
 		conns[name] = c
 	}
-	buf := make([]byte, 64<<10)
+	buf, wait := make([]byte, 64<<10), patience(m)
+	if shown[m.Name] == proto.P43 || shown[m.Name] == proto.P7 { // some answers are missing
+		wait = time.Second / 2
+	}
 	for step := range strings.SplitSeq(conversation, "\n") {
 		name, line, _ := strings.Cut(step, " ")
 		c := conns[name]
-		_ = c.SetDeadline(time.Now().Add(time.Second / 2))
+		_ = c.SetReadDeadline(time.Now().Add(wait))
 		_, _ = io.WriteString(c, strings.ReplaceAll(line, `\e`, "\x1b")+"\n")
-		_, _ = c.Read(buf) // its answer, as a rule
+		for n, _ := c.Read(buf); messages.Match(buf[:n]); {
+			n, _ = c.Read(buf)
+		}
 	}
 	for _, c := range conns {
 		_ = c.(*net.TCPConn).CloseWrite()
-		_ = c.SetDeadline(time.Now().Add(time.Second))
+		_ = c.SetDeadline(time.Now().Add(patience(m)))
 		_, _ = io.Copy(io.Discard, c)
 	}
 }
@@ -185,7 +202,7 @@ func TestZooServers(t *testing.T) {
 			t.Parallel()
 			broken := &rulesBroken{by: proto.Server}
 			address, stop := through(t, start(t, m).Address, broken)
-			converse(t, address)
+			converse(t, m, address)
 			stop()
 			check(t, m, broken)
 		})
@@ -205,12 +222,12 @@ func TestZooClients(t *testing.T) {
 			server := start(t, zoo.Correct(conform.Server)).Address
 			broken := &rulesBroken{by: proto.Client, ends: make(chan struct{}, 10)}
 			address, stop := through(t, server, broken)
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // some never end
+			ctx, cancel := context.WithTimeout(t.Context(), patience(m)) // some never end
 			_ = m.Run(ctx, strings.NewReader(keys), io.Discard, address)
 			cancel()
 			select {
 			case <-broken.ends:
-			case <-time.After(time.Second): // some keep the socket, or never connect
+			case <-time.After(patience(m)): // some keep the socket, or never connect
 			}
 			stop()
 			check(t, m, broken)
