@@ -74,7 +74,9 @@ func TestAccessible(t *testing.T) {
 func TestHues(t *testing.T) {
 	tb := serve(t).open(1280, 800)
 	tb.withAxe()
-	tb.run(`document.querySelector("main").replaceChildren(...["ground", "side", "raised"].map((ground) => {
+	// The page still draws into its own elements, so they must stay.
+	tb.run(`for (const e of document.querySelector("main").children) e.style.display = "none"`)
+	tb.run(`document.querySelector("main").append(...["ground", "side", "raised"].map((ground) => {
 		const box = document.createElement("p");
 		box.style.background = "var(--" + ground + ")";
 		for (let hue = 0; hue < 12; hue++) for (const looks of ["name", "face"]) {
@@ -85,7 +87,7 @@ func TestHues(t *testing.T) {
 		}
 		return box;
 	}))`)
-	colours := get[int](tb, `new Set([...document.querySelectorAll("main .name")].map((e) => getComputedStyle(e).color)).size`)
+	colours := get[int](tb, `new Set([...document.querySelectorAll("main > p > .name")].map((e) => getComputedStyle(e).color)).size`)
 	if colours != 12 {
 		t.Errorf("%d colours, want 12", colours)
 	}

@@ -143,12 +143,22 @@ func (tb *tab) send(text string) {
 	tb.wait(`document.querySelector("#text").value === ""`)
 }
 
-// flood sends n messages at once. The server accepts ten.
+// flood sends n messages at once. The server accepts ten. They go in one frame, because a busy
+// browser may need more than a second to draw them, and then they would not be spam.
 func (tb *tab) flood(n int) {
 	tb.t.Helper()
-	tb.run(fmt.Sprintf(`for (let i = 0; i < %d; i++) {
-		document.querySelector("#text").value = "thing " + i;
-		document.querySelector("#compose").requestSubmit();
+	tb.run(fmt.Sprintf(`{
+		const n = %d, send = WebSocket.prototype.send, lines = [];
+		WebSocket.prototype.send = function (line) {
+			lines.push(line);
+			if (line !== "msg thing " + (n - 1)) return;
+			WebSocket.prototype.send = send;
+			this.send(lines.join("\n"));
+		};
+		for (let i = 0; i < n; i++) {
+			document.querySelector("#text").value = "thing " + i;
+			document.querySelector("#compose").requestSubmit();
+		}
 	}`, n))
 }
 
