@@ -28,7 +28,7 @@ func TestKilledNATS(t *testing.T) {
 	k := begin(c, c.nodes...)
 	all := func(n int) bool { return n == k.size()-1 }
 	k.lap(30, all)
-	last := lastID(k.listeners[0])
+	last := min(lastID(k.listeners[0]), lastID(k.listeners[1]), lastID(k.listeners[2])) // a node may be behind
 	c.nats[0].kill()
 	c.awaitAll(1, partitioned)
 	k.lap(30, func(n int) bool { return n == 1 }) // to the listener on the same node
