@@ -235,7 +235,7 @@ func TestBusyLoop(t *testing.T) {
 func arrived(t *testing.T, c *client) {
 	t.Helper()
 	raw, _ := c.SyscallConn()
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
+	for tick, end := time.Tick(time.Millisecond), time.Now().Add(10*time.Second); time.Now().Before(end); <-tick {
 		waits := 0
 		_ = raw.Control(func(fd uintptr) { waits, _ = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) })
 		if waits == 0 {

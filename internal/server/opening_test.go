@@ -48,7 +48,7 @@ func TestLogOfManySessions(t *testing.T) {
 	opts.Log = slog.New(slog.NewTextHandler(log, nil))
 	srv, addrs := start(t, opts)
 	for range 1100 {
-		dial(t, addrs["chat"]).Close()
+		join(t, addrs["chat"]).Close() // a stop drops connections that the server has not accepted yet
 	}
 	srv.Close()
 	for _, line := range []string{"session began", "session ended"} {

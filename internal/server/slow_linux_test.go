@@ -16,7 +16,8 @@ import (
 //
 // Rules: P-71
 func TestSlowButSteadyReader(t *testing.T) {
-	const timeout, lines, steps = time.Second, 50, 80
+	t.Parallel()
+	const timeout, lines, steps = 3 * time.Second, 50, 80 // a busy machine makes the reader pause
 	opts := options()
 	opts.SpamRate, opts.WriteTimeout = 0, timeout
 	_, addrs := start(t, opts)

@@ -161,16 +161,19 @@ func TestRunFails(t *testing.T) {
 // connection.
 func TestRunTimesOut(t *testing.T) {
 	for _, expr := range []string{"2+3", "game over"} {
-		left := make(chan struct{})
-		opts := optionsFor(peer(t, func(_ *net.TCPConn, lines *bufio.Scanner) {
-			for lines.Scan() {
-			}
-			close(left)
-		}))
-		opts.Timeout = 10 * time.Millisecond
-		opts.Exprs = []string{expr}
-		expectError(t, warmup.Run(t.Context(), nil, io.Discard, opts), "no answer within 10ms")
-		<-left
+		t.Run(expr, func(t *testing.T) {
+			t.Parallel()
+			left := make(chan struct{})
+			opts := optionsFor(peer(t, func(_ *net.TCPConn, lines *bufio.Scanner) {
+				for lines.Scan() {
+				}
+				close(left)
+			}))
+			opts.Timeout = 3 * time.Second // it also limits the dial, which must succeed
+			opts.Exprs = []string{expr}
+			expectError(t, warmup.Run(t.Context(), nil, io.Discard, opts), "no answer within 3s")
+			<-left
+		})
 	}
 }
 

@@ -114,7 +114,7 @@ func TestFullQueue(t *testing.T) {
 						<-ctx.Done()
 						return nil, ctx.Err()
 					}
-					return new(net.Dialer).DialContext(ctx, "tcp", address)
+					return net.Dial("tcp", address) // it must succeed, also after the short timeout
 				},
 			})
 			if reached, total := report.Points(); reached < total || report.Died != "" {

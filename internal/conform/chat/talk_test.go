@@ -61,7 +61,6 @@ func allPassed(t *testing.T, report *conform.Report) {
 
 // Our own server passes every check without a remark, at every step and in both dialects.
 func TestCommandedPassOnParley(t *testing.T) {
-	const block = time.Second
 	for _, opts := range []conform.Options{
 		{Dialect: conform.DialectCourse, Step: 16},
 		{Dialect: conform.DialectCourse, Step: 14},
@@ -80,7 +79,6 @@ func TestCommandedPassOnParley(t *testing.T) {
 
 // It also passes while other people chat, come and go.
 func TestCommandedPassAmongPeople(t *testing.T) {
-	const block = time.Second
 	address := parley(t, block)
 	ctx, leave := context.WithCancel(t.Context())
 	var people sync.WaitGroup

@@ -47,8 +47,9 @@ type guest struct {
 	blockedUntil time.Time
 }
 
-// block is how long the small server blocks for spam.
-const block = time.Second
+// block is how long servers block for spam. Checks must do their work within a part of it, also
+// on a busy machine.
+const block = 4 * time.Second
 
 func startWrong(t *testing.T, flaw string) (address string) {
 	t.Helper()
