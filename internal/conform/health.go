@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // A server that a check has brought down, or broken, would fail the checks after it too.
@@ -94,7 +95,7 @@ func (r *run) checkProgram(suspects []string) {
 	if ending != "" {
 		why = "the server program ended: " + ending
 	} else if !r.alone {
-		why = r.isDeaf()
+		why = r.isDeaf(r.opts.Timeout)
 	}
 	if why == "" || r.ctx.Err() != nil {
 		return
@@ -115,21 +116,23 @@ func (r *run) isDead() (how string) {
 		return fmt.Sprintf("the server no longer accepts connections: %s", plainly(err))
 	}
 	_ = conn.Close()
-	return r.isDeaf()
+	// A mistake here skips all other checks, and their connections may still wait to be accepted.
+	return r.isDeaf(loopTimeouts * r.opts.Timeout)
 }
 
-// isDeaf returns how the server was found to answer nobody, or "".
-func (r *run) isDeaf() (how string) {
-	if r.answered.Load() && !r.answers("alive") && !r.answers("still-alive") {
-		return "the server no longer answers any client, as in a deadlock"
+// isDeaf returns how the server was found to answer nobody, or "". Its second chance lasts
+// for patience.
+func (r *run) isDeaf(patience time.Duration) (how string) {
+	if r.answered.Load() && !r.answers("alive", r.opts.Timeout) && !r.answers("still-alive", patience) {
+		return "the server no longer answers any client: look for a deadlock, or for a sleep after accept"
 	}
 	return ""
 }
 
 // answers reports whether the server answers a new client.
-func (r *run) answers(stream string) bool {
-	result := r.try(&Check{ID: stream, Target: r.target, TestServer: func(t *ServerT) { t.Connect("probe").Ignore() }}, stream)
-	return result.Status == Passed
+func (r *run) answers(stream string, within time.Duration) bool {
+	probe := func(t *ServerT) { t.connectWithin(within, "probe").Ignore() }
+	return r.try(&Check{ID: stream, Target: r.target, TestServer: probe}, stream).Status == Passed
 }
 
 // isOneByOne reports whether the server serves one client after the other, or exits after

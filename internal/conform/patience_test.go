@@ -1,6 +1,7 @@
 package conform_test
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"iter"
@@ -64,4 +65,34 @@ func TestLongLoops(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A server that sleeps after each accept is not dead because the checks have filled its queue.
+func TestSlowToAccept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		accept := time.Tick(time.Second)
+		opts := conform.Options{Dial: func(context.Context, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			go func() {
+				_, _ = bufio.NewReader(there).ReadString('\n')
+				select {
+				case <-accept:
+					_, _ = io.WriteString(there, "supported help\n")
+				case <-t.Context().Done():
+				}
+			}()
+			return here, nil
+		}}
+		crowd := check("crowd", func(t *conform.ServerT) {
+			t.Connect("alice")
+			for range 12 {
+				p := t.Dial("bob")
+				p.Send("help")
+				p.Ignore()
+			}
+		})
+		if report := runWith(t.Context(), t, opts, crowd); report.Died != "" {
+			t.Error(report.Died)
+		}
+	})
 }

@@ -116,13 +116,15 @@ func (t *ServerT) open(who string) net.Conn {
 
 // Connect connects and waits for an answer, so that the server knows the connection. If
 // no answer comes, it skips the check: other checks cover that.
-func (t *ServerT) Connect(who string) *Peer {
+func (t *ServerT) Connect(who string) *Peer { return t.connectWithin(t.opts.Timeout, who) }
+
+func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 	p := t.Dial(who)
 	if t.fence == nil {
 		return p
 	}
 	p.Send(t.fence.Command)
-	if line, err := p.nextExcept(t.opts.Timeout, t.isMessage); err != nil || !t.fence.Is(line) {
+	if line, err := p.nextExcept(d, t.isMessage); err != nil || !t.fence.Is(line) {
 		t.Skip("it requires an answer to %s, which did not come", Quote(t.fence.Command))
 	}
 	t.run.answered.Store(true)
