@@ -183,6 +183,9 @@ func (c *Class) WriteGradescope(w io.Writer) error {
 	}
 	s := &c.Students[0]
 	results := gradescope{Score: s.Points, Output: strings.Join(s.Remarks(), "; ")}
+	if s.Points == nil {
+		return report.WriteObject(w, results) // without tests, which Gradescope would add up
+	}
 	for p := range s.Grades {
 		part, g := &c.Parts[p], &s.Grades[p]
 		if g.IsMissing() {
