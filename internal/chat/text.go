@@ -30,7 +30,7 @@ func Clean(text string) string {
 		if runes := []rune(cluster); len(runes) > maxCluster {
 			cluster = string(runes[0])
 		}
-		if width > 0 && standsAlone(cluster) {
+		if len(cluster) == 1 || width > 0 && standsAlone(cluster) { // ASCII does, and the test is slow
 			b.WriteString(cluster)
 		}
 	}

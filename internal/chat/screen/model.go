@@ -37,6 +37,7 @@ type model struct {
 
 	mode    mode
 	tabs    map[*chat.Conversation]*tab
+	drawn   map[drawing][]string
 	wire    wire
 	palette palette
 	pasted  []string // lines that wait for the user's consent
@@ -140,7 +141,7 @@ func (m *model) adapt(msg tea.Msg) {
 			m.Method = ansi.GraphemeWidth
 		}
 	}
-	m.theme = newTheme(m.profile, m.opts.Background)
+	m.theme, m.drawn = newTheme(m.profile, m.opts.Background), nil
 }
 
 // markRead counts visible entries as read, and marks where the user falls behind.

@@ -339,6 +339,20 @@ func TestReference(t *testing.T) {
 	}
 }
 
+// Each key causes a frame, and long messages may need so few rows that dozens are in view.
+func TestFrameDoesNotDrawMessagesAgain(t *testing.T) {
+	allocations := func(tabs int) float64 {
+		m := online(80, 24)
+		for range 10 {
+			m.hear("msg", "eve", "a"+strings.Repeat("\t", tabs)+"b")
+		}
+		return testing.AllocsPerRun(3, func() { m.View() })
+	}
+	if short, long := allocations(20), allocations(4000); long > 1.1*short {
+		t.Errorf("a frame has %v allocations, but %v with shorter messages that look the same", long, short)
+	}
+}
+
 // BenchmarkFrame fails if a frame takes more than 2 ms. It judges the fastest one, which
 // other programs have not delayed.
 func BenchmarkFrame(b *testing.B) {

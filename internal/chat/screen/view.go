@@ -197,13 +197,33 @@ func (m *model) entryRows(i int) (rows []string) {
 	if i == m.tab().marker {
 		rows = append(rows, m.accent.of(strings.Repeat("─", max(m.chatWidth-6, 0))+" new ─"))
 	}
-	own := m.message(e)
+	own := slices.Clone(m.cachedMessage(e))
 	m.highlight(copying, i, own, m.chatWidth)
 	return append(rows, own...)
 }
 
 func sameDay(a, b *chat.Entry) bool {
 	return a.At.YearDay() == b.At.YearDay() && a.At.Year() == b.At.Year()
+}
+
+// drawing is everything that the rows of an entry depend on, except the terminal.
+type drawing struct {
+	entry         chat.Entry
+	user, partner string
+	width         int
+}
+
+// cachedMessage draws an entry once for many frames. A long text of blanks or invisible
+// characters needs only a row or two, so a megabyte of them can be in view.
+func (m *model) cachedMessage(e *chat.Entry) []string {
+	key := drawing{*e, m.Status.Name, m.Current.Partner, m.chatWidth}
+	if m.drawn == nil || len(m.drawn) > 2*m.size.Height {
+		m.drawn = make(map[drawing][]string)
+	}
+	if m.drawn[key] == nil {
+		m.drawn[key] = m.message(e)
+	}
+	return m.drawn[key]
 }
 
 func (m *model) message(e *chat.Entry) []string {
