@@ -48,10 +48,12 @@ func (w Want) IfMissing(why func(part string) string) Want {
 const grace = 300 * time.Millisecond
 
 // Expect waits for the next line of this check and returns it. Any other line than the
-// wanted one fails the check.
+// wanted one fails the check. [Peer.Answer] covers lines only until the timeout, because a
+// program may poll without end.
 func (p *Peer) Expect(want Want) string {
+	end := p.t.Clock() + p.t.opts.Timeout
 	line, err := p.next(p.t.opts.Timeout)
-	for err == nil && !want.Is(line) && p.serves(line) {
+	for err == nil && !want.Is(line) && p.t.Clock() < end && p.serves(line) {
 		line, err = p.next(p.t.opts.Timeout)
 	}
 	return p.judge(want, line, err)

@@ -139,3 +139,17 @@ func TestInterrupted(t *testing.T) {
 		}
 	}
 }
+
+// A program that polls instead of sending the expected line fails, and the run has a verdict.
+func TestPollsDoNotExtendAWait(t *testing.T) {
+	opts := conform.Options{Address: serve(t, func(string) string { return "inbox\n" }), Timeout: 100 * time.Millisecond, Limit: 30 * time.Second, Once: true}
+	report := runWith(t.Context(), t, opts, check("login", func(t *conform.ServerT) {
+		p := t.Dial("server")
+		p.Answer(func(string) (string, bool) { return "inbox 0", true })
+		p.Send("modeok")
+		p.ExpectLine("login alice")
+	}))
+	if r := report.Results[0]; r.Status != conform.Failed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
