@@ -22,6 +22,10 @@ const late = 7 * time.Second
 // request matches a request for a sum. A CR at its end is allowed (P-3).
 var request = regexp.MustCompile(`^([0-9]+\+[0-9]+)\r?$`)
 
+// isRequest also applies the limit for lines (S-1). Adding millions of digits would take minutes,
+// and nothing could interrupt it.
+func isRequest(line string) bool { return len(line) <= proto.MaxLine && request.MatchString(line) }
+
 // ClientChecks returns the checks of warm-up clients. They act as the server in the
 // assignment's scripted test.
 func ClientChecks() []*conform.Check {
@@ -49,12 +53,12 @@ var scriptChecks = []*conform.Check{
 		TestClient: func(t *conform.ClientT) {
 			p := start(t)
 			p.Ignore()
-			if line, ok := p.Line(t.Timeout()); ok && request.MatchString(line) {
+			if line, ok := p.Line(t.Timeout()); ok && isRequest(line) {
 				return
 			} else if ok {
 				t.Fail(conform.WrongLine, "two numbers with a plus between them", "it sent %s", conform.Quote(line+"\n"))
 			}
-			if request.MatchString(p.Pending()) {
+			if isRequest(p.Pending()) {
 				t.Skip("it asks for a sum, but the line does not end: see sumclient-line-end")
 			}
 			p.Expect(aRequest()) // fails with the reason
@@ -158,7 +162,7 @@ func start(t *conform.ClientT) *conform.Peer {
 }
 
 func aRequest() conform.Want {
-	return conform.Want{Says: `two numbers with a plus between them, as in "12+34\n"`, Is: request.MatchString}
+	return conform.Want{Says: `two numbers with a plus between them, as in "12+34\n"`, Is: isRequest}
 }
 
 // asked starts the program, takes its request and returns the right answer.
