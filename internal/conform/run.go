@@ -356,10 +356,10 @@ func (t *T) result(ended any) Result {
 			result.Status, result.Message = Remark, strings.Join(t.remarks, "; ")
 		}
 	case verdict:
-		result.Status, result.Kind, result.Expected, result.Message = e.status, e.kind, e.expected, e.message
+		result.Status, result.Kind, result.Expected, result.Message = e.status, e.kind, clip(e.expected), clip(e.message)
 		result.Excused = e.excused
 		if e.status == Failed {
-			result.Cause, result.Habit = e.cause, t.habit
+			result.Cause, result.Habit = clip(e.cause), t.habit
 		}
 	default:
 		result.Status, result.Kind = Failed, BrokeOff

@@ -61,3 +61,15 @@ func TestNoDescriptors(t *testing.T) {
 		t.Errorf("broken %q, died %q", report.Broken, report.Died)
 	}
 }
+
+// Checks quote lists and names, whose length the program chooses.
+func TestTextsOfAResultAreShort(t *testing.T) {
+	long := strings.Repeat("語 ", 100_000)
+	r := run(t, serve(t, polite(nil)), check("users", func(t *conform.ServerT) {
+		t.Remark("%s", long)
+		t.FailBecause(long, conform.WrongLine, long, "%s", long)
+	})).Results[0]
+	if n := len(r.Message + r.Expected + r.Cause + r.Remarks[0]); n > 10_000 {
+		t.Errorf("the texts have %d bytes", n)
+	}
+}

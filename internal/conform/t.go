@@ -113,7 +113,16 @@ func (t *T) Note(format string, args ...any) {
 
 // Remark accepts behaviour that the assignment leaves open, and reports it.
 func (t *T) Remark(format string, args ...any) {
-	t.remarks = append(t.remarks, fmt.Sprintf(format, args...))
+	t.remarks = append(t.remarks, clip(fmt.Sprintf(format, args...)))
+}
+
+// clip shortens a text for a report. It may quote a list of any length from the program.
+func clip(text string) string {
+	const most = 2000
+	if len(text) <= most {
+		return text
+	}
+	return strings.ToValidUTF8(text[:most], "") + " …"
 }
 
 // Overlook sets what other checks overlook if this one fails. They then run even if they
