@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math"
@@ -57,8 +56,13 @@ func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context,
 		if form[0].to != "" {
 			return form.write(find(cmd.Context(), args), w.out)
 		}
+		onTerminal := asTerminal(w.out) != nil
 		return find(cmd.Context(), args)(func(m history.Message) error {
-			_, err := w.out.Write(m.Append(nil))
+			line := strings.TrimSuffix(string(m.Append(nil)), "\n")
+			if onTerminal {
+				line = proto.Visible(line)
+			}
+			_, err := fmt.Fprintln(w.out, line)
 			return err
 		})
 	}
@@ -66,15 +70,15 @@ func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context,
 }
 
 func (find messages) writeJSON(out io.Writer) error {
-	encoder := json.NewEncoder(out)
 	return find(func(m history.Message) error {
 		sender, text := m.Parts()
-		return encoder.Encode(struct {
+		_, err := fmt.Fprintln(out, visibleJSON(struct {
 			ID     int64  `json:"id"`
 			Time   string `json:"time"`
 			Sender string `json:"sender"`
 			Text   string `json:"text"`
-		}{m.Stamp.ID, m.Stamp.Time, sender, text})
+		}{m.Stamp.ID, m.Stamp.Time, sender, text}))
+		return err
 	})
 }
 

@@ -68,15 +68,20 @@ func printMessages(w world, u *uplink.Uplink, format func(client.Message) string
 	return nil
 }
 
-// messageJSON returns a message unchanged, with escapes for all that a terminal would act upon.
+// messageJSON returns a message as a JSON object.
 func messageJSON(m client.Message) string {
-	object, _ := json.Marshal(struct { // these types cannot fail
+	return visibleJSON(struct {
 		ID      int64  `json:"id,omitempty"`
 		Time    string `json:"time"`
 		Private bool   `json:"private"`
 		Sender  string `json:"sender"`
 		Text    string `json:"text"`
 	}{m.Stamp.ID, chat.NewEntry(chat.Heard, m).At.UTC().Format(proto.TimeLayout), m.Private, m.Sender, m.Text})
+}
+
+// visibleJSON encodes plain fields unchanged, with escapes for all that a terminal would act upon.
+func visibleJSON(fields any) string {
+	object, _ := json.Marshal(fields) // strings and numbers cannot fail
 	var b strings.Builder
 	for _, r := range string(object) {
 		if strconv.IsPrint(r) {
