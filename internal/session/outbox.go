@@ -17,6 +17,7 @@ type outbox struct {
 	places  int // places of answers that are not known yet
 	held    int // bytes of memory held for this peer alone (P-74)
 	dropped bool
+	heard   bool // a public message has come since hearNoMore
 }
 
 // entry is one piece of the stream: whole lines that must not change.
@@ -63,6 +64,7 @@ func (o *outbox) push(e entry, l *Limits) {
 	if o.dropped || o.lengthen(e) {
 		return
 	}
+	o.heard = o.heard || e.kind == foreign && e.own == 0
 	before := o.queue.size()
 	o.queue.push(e)
 	o.held += o.queue.size() - before + int(e.own)
@@ -106,6 +108,10 @@ func (o *outbox) lengthen(e entry) bool {
 // one holds, so its messages count from now on (see [Memory]). Small ones are copied,
 // because they may hold a larger array that nobody else uses.
 func (o *outbox) hearNoMore() {
+	if !o.heard {
+		return // a client can repeat sync thousands of times in one read
+	}
+	o.heard = false
 	for i := range o.queue.all() {
 		e := &o.queue.all()[i]
 		if e.kind != foreign || e.own > 0 {

@@ -235,3 +235,18 @@ func TestIdleHoldsNoAnswers(t *testing.T) {
 		}
 	}
 }
+
+// A client that repeats sync does not make the server look at its whole outbox each time. That
+// would take minutes here.
+func TestRepeatedSyncIsLinear(t *testing.T) {
+	var o outbox
+	line := []byte("line\n")
+	o.push(entry{bytes: line, kind: foreign}, nil)
+	end := time.Now().Add(30 * time.Second)
+	for i := range 500_000 {
+		o.push(entry{bytes: line, kind: foreign, own: 1}, nil) // a private message to itself
+		if o.hearNoMore(); time.Now().After(end) {
+			t.Fatalf("only %d times in 30 s", i)
+		}
+	}
+}
