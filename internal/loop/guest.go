@@ -142,6 +142,9 @@ func (g *guest) close(dropped bool, closed func()) {
 	g.dropped, g.closed = dropped, closed
 	g.loop.poller.unwatch(g)
 	_ = g.nc.SetReadDeadline(past)
+	if dropped {
+		_ = g.nc.SetWriteDeadline(past) // a read of TLS may write, for example an alert
+	}
 	close(g.next)
 }
 
