@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func boundUnsent(fd uintptr) {
+func boundBuffers(fd uintptr) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsent)
 }
 

@@ -7,9 +7,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// boundUnsent sets the limit if the kernel knows it; parley also works without.
-func boundUnsent(fd uintptr) {
+// unread limits the kernel's memory for input that waits (P-71a), in bytes. By default, a client
+// that has once sent fast gets megabytes.
+const unread = 256 << 10
+
+// boundBuffers sets the limits if the kernel knows them; parley also works without.
+func boundBuffers(fd uintptr) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsent)
+	boundUnread(int(fd))
+}
+
+func boundUnread(fd int) {
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, unread/2) // the kernel doubles it
 }
 
 // bequeath sets options on a listener that Go would otherwise set on each accepted
@@ -28,6 +37,7 @@ func bequeath(fd uintptr, keepAlive net.KeepAliveConfig) {
 
 // Inherit copies our options from a listener to a connection that may have arrived before [Adopt].
 func Inherit(listener, fd int) {
+	boundUnread(fd)
 	for level, names := range map[int][]int{
 		unix.SOL_SOCKET:  {unix.SO_KEEPALIVE},
 		unix.IPPROTO_TCP: {unix.TCP_KEEPIDLE, unix.TCP_KEEPINTVL, unix.TCP_KEEPCNT, unix.TCP_NODELAY, unix.TCP_NOTSENT_LOWAT},

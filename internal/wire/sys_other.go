@@ -4,8 +4,8 @@ package wire
 
 import "time"
 
-// boundUnsent does nothing: this system has no such limit that we know of.
-func boundUnsent(uintptr) {}
+// boundBuffers does nothing: this system has no such limit that we know of.
+func boundBuffers(uintptr) {}
 
 // BoundRetransmission does nothing: this system has no such limit that we know of.
 func BoundRetransmission(uintptr, time.Duration) {}

@@ -8,8 +8,8 @@ import (
 // tcpMaxRT is TCP_MAXRT of ws2ipdef.h, which package syscall does not have.
 const tcpMaxRT = 5
 
-// boundUnsent does nothing: Windows has no such limit.
-func boundUnsent(uintptr) {}
+// boundBuffers does nothing: Windows has no such limit.
+func boundBuffers(uintptr) {}
 
 // BoundRetransmission has the kernel break a connection whose peer acknowledges nothing
 // for the time of silence.
