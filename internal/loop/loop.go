@@ -12,6 +12,7 @@
 package loop
 
 import (
+	"runtime"
 	"sync"
 	"time"
 
@@ -34,6 +35,7 @@ type Peer interface {
 	Timeout(now time.Time)
 	Deadline() time.Time
 	Output(iov [][]byte) [][]byte
+	Queued() int
 	State() session.State
 	Reads() bool
 	Waiting() []byte
@@ -62,6 +64,9 @@ const (
 	checks = 10
 	// turns is the maximum number of writes to one connection in a round.
 	turns = 4
+	// lagCheck is the time between two looks at guests that lag. A socket that becomes full causes
+	// no event.
+	lagCheck = time.Millisecond
 )
 
 // Loop is one goroutine and the connections that it owns. Any goroutine may call the
@@ -87,9 +92,10 @@ type Loop struct {
 	heard  int     // weight of the lines that took effect in this sweep
 	// brought is the size of the messages that did not come from a connection in this sweep.
 	brought int
-	dirty   []*Conn // have output or a new state since the sweep began
-	sweep   []*Conn // were dirty when the sweep began
-	swept   int     // how many of sweep are done
+	dirty   []*Conn             // have output or a new state since the sweep began
+	sweep   []*Conn             // were dirty when the sweep began
+	swept   int                 // how many of sweep are done
+	behind  map[*guest]struct{} // had more than sweepSize to write; see lags
 	tasks   []func()
 	buf     [readSize]byte
 	iov     [gather][]byte
@@ -102,7 +108,7 @@ func New(silence time.Duration) (*Loop, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Loop{poller: p, silence: silence, done: make(chan struct{}), now: time.Now()}, nil
+	return &Loop{poller: p, silence: silence, done: make(chan struct{}), now: time.Now(), behind: make(map[*guest]struct{})}, nil
 }
 
 // Now returns the time of this round. Only the loop's goroutine may call it.
@@ -187,7 +193,14 @@ func (l *Loop) end() {
 // wait returns when a connection is ready, a function is posted, or a timer has
 // expired.
 func (l *Loop) wait() {
-	if len(l.ready) > 0 || len(l.dirty) > 0 || l.swept < len(l.sweep) {
+	if len(l.dirty) > 0 || l.swept < len(l.sweep) {
+		return
+	}
+	if len(l.ready) > 0 {
+		if l.heard >= sweepSize && l.lags() {
+			runtime.Gosched() // a listener that waits for its turn ends each wait at once
+			l.poller.wait(l.now.Add(lagCheck))
+		}
 		return
 	}
 	until := l.timers.next()
@@ -247,7 +260,9 @@ func (l *Loop) write() {
 	if l.swept == len(l.sweep) {
 		clear(l.sweep)
 		l.sweep, l.dirty = l.dirty, l.sweep[:0]
-		l.swept, l.heard, l.brought = 0, 0, 0
+		if l.swept = 0; !l.lags() {
+			l.heard, l.brought = 0, 0
+		}
 	}
 	for range min(sweepStep, len(l.sweep)-l.swept) {
 		if c := l.sweep[l.swept]; c.dirty {
@@ -255,6 +270,19 @@ func (l *Loop) write() {
 		}
 		l.swept++
 	}
+}
+
+// lags reports whether much output waits for a guest's writer, although its socket has room. The
+// loop then takes no more than one sweep of input. Otherwise it would outrun its own goroutines,
+// and make slow readers of fast ones (P-71b). It never waits for a full socket.
+func (l *Loop) lags() bool {
+	for g := range l.behind {
+		if (g.writing || g.conn.dirty) && g.conn.peer.Queued() > sweepSize && g.watched.hasRoom() {
+			return true
+		}
+		delete(l.behind, g)
+	}
+	return false
 }
 
 // expire handles expired timers.

@@ -22,7 +22,6 @@ type peer interface {
 	about() *visit
 	Name() string // the peer's name, or empty
 	Lines() int   // number of lines from the peer
-	Queued() int  // number of unsent bytes
 	Reason() session.Reason
 	Touch() // makes the loop look at the session
 }
