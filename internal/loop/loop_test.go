@@ -345,7 +345,8 @@ func TestSilenceOfAGuest(t *testing.T) {
 		if line, err := bufio.NewReader(theirs).ReadString('\n'); line != proto.HelpAnswer {
 			t.Errorf("%q, %v", line, err)
 		}
-		_ = ours.SetReadDeadline(time.Unix(1, 0))
+		h.loop.Do(func() {}) // by the end of this round, the next read has cleared the deadline
+		h.loop.Do(func() { _ = ours.SetReadDeadline(time.Unix(1, 0)) })
 		if r := <-h.ended; r != session.Idle {
 			t.Error(r)
 		}
