@@ -72,6 +72,14 @@ func TestChatPlainPaste(t *testing.T) {
 	hears(t, bot, client.Message{Text: "/close"}, client.Message{Text: "/quit"})
 }
 
+func TestChatFindsEndOfPaste(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address)
+	c.press(pasteStart + "a\x1b]0;title" + pasteEnd + "\r")
+	hears(t, bot, client.Message{Text: "a]0;title"})
+}
+
 func TestWatchIgnoresPastes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	os.WriteFile("project.toml", nil, 0o600)

@@ -1,0 +1,62 @@
+package terminal
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/charmbracelet/x/ansi"
+)
+
+var (
+	anySequence        = regexp.MustCompile(`\x1b(\[[0-?]*[@-~])?`)
+	unfinishedSequence = regexp.MustCompile(`\x1b(\[[0-?]*)?$`)
+)
+
+// PasteFilter is a terminal whose pastes have only whole characters and whole marks, and no
+// other control sequences. bubbletea would take the end of a paste for the rest of a sequence,
+// and all later keys for more text.
+type PasteFilter struct {
+	*os.File
+	pasting bool
+	held    string // waits for its rest, however long that stalls
+}
+
+// Read reads the file once, so the caller can poll it. It may return no bytes. b must be
+// longer than any key.
+func (f *PasteFilter) Read(b []byte) (int, error) {
+	held := copy(b, f.held)
+	n, err := f.File.Read(b[held:])
+	return copy(b, f.filter(string(b[:held+n]))), err
+}
+
+func (f *PasteFilter) filter(in string) string {
+	mark := ansi.BracketedPasteStart
+	if f.pasting {
+		mark = ansi.BracketedPasteEnd
+	}
+	text, rest, found := strings.Cut(in, mark)
+	if f.held = unfinished(text); found || !f.pasting && len(f.held) <= len("\x1b[") { // Esc and Alt+[ are keys
+		f.held = ""
+	}
+	if text = strings.TrimSuffix(text, f.held); f.pasting {
+		text = anySequence.ReplaceAllString(strings.ToValidUTF8(text, "?"), "")
+	}
+	if !found {
+		return text
+	}
+	f.pasting = !f.pasting
+	return text + mark + f.filter(rest)
+}
+
+// unfinished returns the part of a character or control sequence with which a text ends.
+func unfinished(text string) string {
+	text = text[max(len(text)-longestKey, 0):]
+	for i := range text {
+		if !utf8.FullRuneInString(text[i:]) {
+			return text[i:]
+		}
+	}
+	return unfinishedSequence.FindString(text)
+}

@@ -1,0 +1,38 @@
+package terminal_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"parley/internal/terminal"
+)
+
+// The input stalls at each |.
+func TestPasteFilter(t *testing.T) {
+	marks := strings.NewReplacer("<", "\x1b[200~", ">", "\x1b[201~")
+	for typed, want := range map[string]string{
+		"\x1b|\x1b[|\x1b[A<a\r\tb>\x1b": "\x1b|\x1b[|\x1b[A<a\r\tb>\x1b",
+		"<Stra\xc3|\x9fe>":              "<Stra|ße>",
+		"<\xf0|\x9f|\x98|\x80>":         "<|||😀>",
+		"\x1b[20|0~a\x1b|[201|~\r":      "|<a||>\r",
+		"<\x1b[3|1mred\x1b]0;><\x9f>":   "<|red]0;><?>",
+	} {
+		in, keyboard, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		filter, b := terminal.PasteFilter{File: in}, make([]byte, 100)
+		var reads []string
+		for part := range strings.SplitSeq(marks.Replace(typed), "|") {
+			keyboard.WriteString(part)
+			n, _ := filter.Read(b)
+			reads = append(reads, string(b[:n]))
+		}
+		in.Close()
+		keyboard.Close()
+		if got := strings.Join(reads, "|"); got != marks.Replace(want) {
+			t.Errorf("%q: got %q, want %q", typed, got, want)
+		}
+	}
+}
