@@ -169,6 +169,26 @@ func TestShowAll(t *testing.T) {
 	}
 }
 
+// TestManyLongTexts opens a conversation that a stranger has filled. The browser lays out all
+// of its text in one frame.
+func TestManyLongTexts(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	c, link := s.user("eve"), "http://a/"+strings.Repeat("x", 1500)
+	for range 400 {
+		c.request("privmsg alice "+link, "msgok")
+	}
+	tb.wait(`document.querySelector("#conversations-list li:last-child .count").textContent === "400"`)
+	tb.click("#conversations-list li:last-child .row")
+	tb.wait(texts + `.length === 400`)
+	if got := get[string](tb, texts+`[0]`); got != link[:500]+"Show all" {
+		t.Fatalf("a message has %d characters, want 500 and a button", len(got))
+	}
+	tb.run(`document.querySelector("#log .text button").click()`)
+	tb.wait(fmt.Sprintf(`%s[0] === %s && document.querySelector("#log a").href === %[2]s`, texts, quote(link)))
+}
+
 // TestManyConversations starts 1,500 private conversations, as a stranger could. The browser
 // must not lay all of them out again for each typed letter.
 func TestManyConversations(t *testing.T) {

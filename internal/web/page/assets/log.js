@@ -18,6 +18,13 @@ const maxAnnounced = 5;
 /** Characters of a long message that are visible before "Show all". */
 const folded = 1000;
 
+/**
+ * Long messages that appear at once share this many characters, but each gets minFolded.
+ * A browser takes seconds to lay out a million letters that alternate between two scripts.
+ */
+const foldedTogether = 200_000;
+const minFolded = 100;
+
 /** Older messages load when the user is this near to the top, in pixels. */
 const nearTop = 600;
 
@@ -152,6 +159,8 @@ export class LogView {
     const me = this.#chat.me.name;
     const renamed = me !== this.#me;
     this.#me = me;
+    const long = c.messages.filter((m) => m.text.length > minFolded && !this.#drawn.has(m));
+    const visible = Math.max(minFolded, Math.min(folded, foldedTogether / long.length));
     /** @type {Message | null} */
     let before = null;
     for (const m of c.messages) {
@@ -159,7 +168,7 @@ export class LogView {
       // A search for our name in all texts would take too long for one frame.
       const mentioned = renamed ? undefined : known?.classes.endsWith("mention");
       const classes = messageClasses(m, before, c.firstNew === m, me, mentioned);
-      if (known?.classes !== classes) known = { element: this.#message(c, m, classes), classes };
+      if (known?.classes !== classes) known = { element: this.#message(c, m, classes, visible), classes };
       this.#update(known.element, m);
       drawn.set(m, known);
       before = m;
@@ -185,8 +194,9 @@ export class LogView {
    * @param {Conversation} c
    * @param {Message} m
    * @param {string} classes
+   * @param {number} visible characters before "Show all"
    */
-  #message(c, m, classes) {
+  #message(c, m, classes, visible) {
     const e = el("div", `message ${classes}`);
     const has = new Set(classes.split(" "));
     if (has.has("day")) e.append(el("div", "rule day", el("span")));
@@ -198,7 +208,7 @@ export class LogView {
     if (has.has("head")) e.append(face(m.from), sender(m.from, has.has("mine") ? el("span", "you", "you") : "", time));
     else e.append(time, el("span", "hidden", `${m.from}: `));
     // A text never changes, and the user may have pressed "Show all" in the old element.
-    e.append(this.#drawn.get(m)?.element.querySelector(".text") ?? messageText(m.text, () => this.#expanded()));
+    e.append(this.#drawn.get(m)?.element.querySelector(".text") ?? messageText(m.text, visible, () => this.#expanded()));
     if (has.has("refused")) e.append(this.#refusal(c, m));
     return e;
   }
@@ -313,23 +323,25 @@ export const sender = (name, ...more) => el("div", "sender", el("bdi", `name hue
 /**
  * Makes the text of a message, or the beginning of a long one.
  * @param {string} text
+ * @param {number} [visible] characters before "Show all"
  * @param {() => void} [expanded] is called after "Show all"
  */
-export function messageText(text, expanded = () => {}) {
+export function messageText(text, visible = folded, expanded = () => {}) {
   const e = el("p", "text");
   e.dir = "auto";
   const all = parts(text);
   let end = 0;
-  for (let length = 0; end < all.length && length < folded; end++) length += all[end].text.length;
+  let left = visible;
+  for (; end < all.length && all[end].text.length <= left; end++) left -= all[end].text.length;
   e.append(...all.slice(0, end).map(piece));
   if (end < all.length) {
     const more = button("small", "Show all", () => {
-      more.replaceWith(...all.slice(end).map(piece));
+      e.replaceChildren(...all.map(piece));
       e.tabIndex = -1;
       e.focus({ preventScroll: true });
       expanded();
     });
-    e.append(more);
+    e.append(...chunks([...all[end].text].slice(0, left).join("")), more); // half a link is plain text
   }
   return e;
 }
