@@ -353,6 +353,17 @@ func TestFrameDoesNotDrawMessagesAgain(t *testing.T) {
 	}
 }
 
+func TestScrollingDoesNotDrawMessagesAgain(t *testing.T) {
+	m := online(80, 24)
+	m.hearLines(0, 100)
+	_, end := m.Current.Span()
+	row := func() *string { return &m.cachedMessage(m.Current.At(end - 1))[0] }
+	before := row()
+	if m.keys("<pgup><pgup>"); row() != before {
+		t.Error("the newest message was drawn again")
+	}
+}
+
 // BenchmarkFrame fails if a frame takes more than 2 ms. It judges the fastest one, which
 // other programs have not delayed.
 func BenchmarkFrame(b *testing.B) {

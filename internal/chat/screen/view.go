@@ -217,7 +217,7 @@ type drawing struct {
 // characters needs only a row or two, so a megabyte of them can be in view.
 func (m *model) cachedMessage(e *chat.Entry) []string {
 	key := drawing{*e, m.Status.Name, m.Current.Partner, m.chatWidth}
-	if m.drawn == nil || len(m.drawn) > 2*m.size.Height {
+	if m.drawn == nil || len(m.drawn) > 8*m.size.Height { // a scroll needs three pages: old, new and last
 		m.drawn = make(map[drawing][]string)
 	}
 	if m.drawn[key] == nil {
