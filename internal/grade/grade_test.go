@@ -270,3 +270,12 @@ func TestCSVHasOnlyText(t *testing.T) {
 		}
 	}
 }
+
+// Build tools leave a daemon, which may keep their output open.
+func TestBuildLeavesAProcess(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs+"build = 'while echo; do sleep 1; done &'", "report.json", report(conform.Passed, ""))
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("%+v, %v", class, err)
+	}
+}

@@ -133,7 +133,9 @@ func (j *Job) run(ctx context.Context, box *box, line string) (string, error) {
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.WaitDelay = time.Second // a process that it has left may keep the output open
 	err := cmd.Run()
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+	if errors.Is(err, exec.ErrWaitDelay) {
+		err = nil
+	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("%s has not ended after %v", line, j.Limits.Build)
 	}
 	return output.String(), err

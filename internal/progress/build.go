@@ -2,6 +2,7 @@ package progress
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os/exec"
 	"regexp"
@@ -14,7 +15,10 @@ func Run(ctx context.Context, folder string, command []string, output io.Writer)
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = folder, output, output
 	cmd.WaitDelay = time.Second // a process that it has left may keep the output open
-	return cmd.Run()
+	if err := cmd.Run(); !errors.Is(err, exec.ErrWaitDelay) {
+		return err
+	}
+	return nil
 }
 
 // BuildError means that a program cannot be built.

@@ -38,3 +38,11 @@ func TestNoCompiler(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Build tools leave a daemon, which may keep their output open.
+func TestBuildLeavesAProcess(t *testing.T) {
+	p := &progress.Program{Folder: t.TempDir(), Command: course.Program{Build: "while echo; do sleep 1; done &"}}
+	if err := p.Build(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
