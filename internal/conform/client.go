@@ -240,11 +240,16 @@ func (t *ClientT) await(within time.Duration, holds func() bool) bool {
 }
 
 // serve answers the commands that have arrived, up to the first one that the check must
-// judge.
+// judge. It takes only some at a time, because a program may poll faster than it gets answers.
 func (t *ClientT) serve() {
+	left := 100
 	for _, p := range t.peers {
 		for line, ok := p.Peek(); ok && (p.skips != nil && p.skips(line) || p.serves(line)); line, ok = p.Peek() {
 			_, _ = p.Next(t.ctx) // the line that Peek has returned
+			if left--; left == 0 {
+				t.rig.Wake()
+				return
+			}
 		}
 	}
 }

@@ -231,3 +231,29 @@ func TestSlowStart(t *testing.T) {
 		t.Error(result.Message)
 	}
 }
+
+// A wait for the screen ends, even if the next poll is always there before the answer to the last.
+func TestPollsWithoutAPause(t *testing.T) {
+	conns := make(chan net.Conn, 1)
+	result := runClient(t, scripted(func(p *scriptedProgram) {
+		if conn, err := net.Dial("tcp", p.address); err == nil {
+			defer conn.Close()
+			conns <- conn
+			<-p.stopped
+		}
+	}), func(t *conform.ClientT) {
+		t.StartProgram()
+		p, conn := t.Accept("server"), <-conns
+		_, _ = conn.Write([]byte(strings.Repeat("inbox\n", 1000)))
+		p.ExpectWithin(time.Minute, conform.Exactly("inbox"))
+		p.Answer(func(string) (string, bool) { return "inbox 0", true })
+		t.Await(time.Minute, func() bool { return true })
+		if _, more := p.Peek(); !more {
+			t.Remark("it answered all polls before it looked at the screen")
+		}
+		p.Ignore()
+	})
+	if result.Status != conform.Passed {
+		t.Error(result.Message)
+	}
+}
