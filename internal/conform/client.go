@@ -18,6 +18,7 @@ import (
 // into it, and acts as its server.
 type ClientT struct {
 	*T
+	run *run
 	rig *rig.Rig // nil until the program is started
 }
 
@@ -56,7 +57,7 @@ func (t *ClientT) start(listen func(context.Context) (net.Listener, error)) {
 	t.stopIfInterrupted()
 	switch {
 	case errors.Is(err, io.EOF):
-		t.Skip("nobody started the program")
+		t.abandon("nobody started the program")
 	case err != nil:
 		t.Fail(BrokeOff, "a program that starts", "%v", err)
 	}
@@ -79,6 +80,12 @@ func (t *ClientT) ByHand() bool {
 	}
 	_, byHand := t.rig.Program.(rig.Witness)
 	return byHand
+}
+
+// abandon skips the check because the person has left. The run then has no verdict (decision 28).
+func (t *ClientT) abandon(why string) {
+	t.run.breakOff(why)
+	t.Skip("%s", why)
 }
 
 // Offers reports whether the program's menu has an action.
@@ -163,7 +170,7 @@ func (t *ClientT) enter(keys string) {
 	t.stopIfInterrupted()
 	switch {
 	case err != nil && t.ByHand():
-		t.Skip("nobody did it: %v", err)
+		t.abandon("nobody did it: " + err.Error())
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		t.Fail(Timeout, "to read what is typed", "it does not read its input")
 	case err != nil:
@@ -377,7 +384,7 @@ func (t *ClientT) Sees(question, expected string) {
 	t.stopIfInterrupted()
 	switch {
 	case errors.Is(err, io.EOF):
-		t.Skip("nobody answered: %s", question)
+		t.abandon("nobody answered: " + question)
 	case !yes:
 		t.Fail(NotShown, expected, "the person at the program says no")
 	}

@@ -295,7 +295,7 @@ func (r *run) try(c *Check, stream string) (result Result) {
 	r.mu.Lock()
 	r.running = append(r.running, t)
 	r.mu.Unlock()
-	server, client := &ServerT{T: t, run: r, fence: r.fence.Load()}, &ClientT{T: t}
+	server, client := &ServerT{T: t, run: r, fence: r.fence.Load()}, &ClientT{T: t, run: r}
 	wasBusy := r.clock.watch()
 	defer func() {
 		result = t.result(recover())

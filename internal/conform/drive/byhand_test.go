@@ -117,7 +117,22 @@ func TestByHandInterrupted(t *testing.T) {
 func TestNobodyThere(t *testing.T) {
 	programs := drive.ByHand("127.0.0.1:0", strings.NewReader(""), io.Discard)
 	report, err := conform.Run(t.Context(), conform.Client, chatclient.Checks(), conform.Options{Programs: programs})
-	if err != nil || report.Broken != "" || report.Count(conform.Skipped) != len(report.Results) {
+	if err != nil || report.Broken == "" || report.Count(conform.Skipped) != len(report.Results) {
 		t.Errorf("%v, %s, %d skipped", err, report.Broken, report.Count(conform.Skipped))
+	}
+}
+
+// If the person stops answering, the checks so far are not a verdict.
+func TestPersonLeaves(t *testing.T) {
+	check := &conform.Check{ID: "client", Target: conform.Client, TestClient: func(t *conform.ClientT) {
+		t.StartProgram()
+		t.Choose("quit")
+		t.Ends()
+	}}
+	for _, typed := range []string{"", "\n", "\n\n"} {
+		opts := conform.Options{Programs: drive.ByHand("127.0.0.1:0", strings.NewReader(typed), io.Discard)}
+		if report, err := conform.Run(t.Context(), conform.Client, []*conform.Check{check}, opts); err != nil || report.Broken == "" {
+			t.Errorf("after %q, the run is complete: %v", typed, err)
+		}
 	}
 }
