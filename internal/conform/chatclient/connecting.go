@@ -128,7 +128,7 @@ const maxLast = 10
 // client-disconnect judges both. Here the commands get answers, for which it may wait.
 func lastWords(t *conform.ClientT, p *conform.Peer) (said string) {
 	for range maxLast {
-		line, ok := p.Line(t.Timeout())
+		line, ok := afterQueries(t, p, t.Timeout(), "")
 		if !ok {
 			break
 		}

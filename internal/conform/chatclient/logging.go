@@ -63,14 +63,15 @@ func loggingIn() []*conform.Check {
 func login(t *conform.ClientT) {
 	p := connected(t)
 	logIn(t, p, "loginok")
-	t.Note("The client must send nothing more by itself.")
-	if line, ok := p.Line(conform.Silence); ok {
+	t.Note("The client must send nothing more by itself, except queries.")
+	if line, ok := afterQueries(t, p, conform.Silence, ""); ok {
 		cause := ""
 		if sends("login " + user(t)).Is(line) {
 			cause = "it logs in twice"
 		}
 		t.FailBecause(cause, conform.ExtraLine, "nothing more to "+us, "%s got %s", us, conform.Quote(line+"\n"))
 	}
+	p.PassOver(isQuery)
 	p.Silent(0) // fails if the connection has ended
 }
 
@@ -180,7 +181,7 @@ func cmderr(t *conform.ClientT) {
 		}
 		from := len(t.Screen())
 		t.Choose(c.action, c.args...)
-		if _, ok := p.Line(t.Timeout()); ok { // other checks cover the command
+		if _, ok := afterQueries(t, p, t.Timeout(), c.line); ok { // other checks cover the command
 			p.Send(unsupported)
 		} else {
 			t.Returns(from, "")

@@ -42,6 +42,9 @@ func whyEncoded(got string) string {
 // anything wants a command that another check judges.
 var anything = conform.Want{Says: "a command", Is: func(string) bool { return true }}
 
+// aMessage is anything for a message, which queries may precede.
+var aMessage = conform.Want{Says: "a message", Is: func(got string) bool { return !isQuery(got) }}
+
 func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 
 // begin starts the program and makes it connect.
@@ -67,12 +70,33 @@ func unexpected(t *conform.ClientT, command string) (answer string, ok bool) {
 	switch command {
 	case "sync", "async":
 		return "modeok", true
-	case "inbox": // it reads its inbox until that is empty
-		return "inbox 0", true
 	case "login " + t.Key("login", user(t)): // after a refusal, it asks for a name instead of showing its menu
 		return "loginerr " + taken, true
 	}
-	return "", false
+	answer, ok = queries[command]
+	return answer, ok
+}
+
+// queries are the commands that a program may send at any time, with their answers. For example,
+// it lists the users before it asks for a recipient. No answer reveals a hidden command.
+var queries = map[string]string{
+	"inbox": "inbox 0",
+	"users": "users Anonymous1",
+	"help":  "supported login msg privmsg sync async inbox help",
+}
+
+func isQuery(line string) bool { return queries[strings.TrimSpace(line)] != "" }
+
+// afterQueries is [conform.Peer.Line] for the first line that is not a query, or is the chosen one.
+// It answers the others.
+func afterQueries(t *conform.ClientT, p *conform.Peer, within time.Duration, chosen string) (line string, ok bool) {
+	end := t.Clock() + within
+	for line, ok = p.Line(within); ok && isQuery(line) && !sends(chosen).Is(line); line, ok = p.Line(end - t.Clock()) {
+		if answer(t, p, line); t.Clock() > end {
+			return "", false
+		}
+	}
+	return line, ok
 }
 
 const unsupported = "cmderr command not supported"

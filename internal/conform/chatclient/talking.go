@@ -76,6 +76,6 @@ func publicRefused(t *conform.ClientT) {
 	text := t.Text("too much")
 	showsReasons(t, p, func() {
 		t.Choose("public", text)
-		p.Expect(anything) // client-public covers the line
+		p.Expect(aMessage) // client-public covers the line
 	}, "msgok 3", "msgerr "+blocked)
 }

@@ -40,6 +40,6 @@ func privateRefused(t *conform.ClientT) {
 	to, text := t.Name("nobody"), t.Text("are you there")
 	showsReasons(t, p, func() {
 		t.Choose("private", to, text)
-		p.Expect(anything) // client-private covers the line
+		p.Expect(aMessage) // client-private covers the line
 	}, "msgok 1", "msgerr "+nobody)
 }

@@ -245,8 +245,16 @@ func (c *menuClient) switchMode() error {
 	case answer != "modeok" && !c.has("client-trusts-modeok"):
 		return fmt.Errorf("the server does not change its mode: %s", strings.TrimPrefix(answer, "cmderr "))
 	}
+	c.lookAround("help")
 	c.succeed("Connected.")
 	return nil
+}
+
+// lookAround sends a command that the user has not chosen.
+func (c *menuClient) lookAround(command string) {
+	if c.has("client-looks-around") {
+		_, _ = c.request(command, "") // the next command reports an error
+	}
 }
 
 func isMessage(line string) bool {

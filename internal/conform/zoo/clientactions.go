@@ -64,6 +64,7 @@ func (c *menuClient) logIn() error {
 		}
 		return err
 	}
+	c.lookAround("help")
 	c.succeed("You are logged in.")
 	return nil
 }
@@ -116,6 +117,7 @@ func (c *menuClient) askForPrivate() (to, text string, err error) {
 }
 
 func (c *menuClient) whisper() error {
+	c.lookAround("users")
 	to, text, err := c.askForPrivate()
 	if err != nil {
 		return err

@@ -85,6 +85,7 @@ var clientVariants = []flaw{
 	{name: "client-marks-with-colour", about: "shows private messages in another colour"},
 	{name: "client-thread", about: "has a thread that shows messages as they come, and no sync mode"},
 	{name: "client-empties-the-inbox", about: "repeats inbox until the inbox is empty"},
+	{name: "client-looks-around", about: "sends help after sync and login, and users before a private message"},
 	{name: "client-sends-sync-and-a-space", about: "sends sync with a space after it"},
 	{name: "client-asks-again", about: "asks for another name after a refused login"},
 	{name: "client-in-norwegian", about: "shows errors in its own words"},
