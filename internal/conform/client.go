@@ -20,6 +20,8 @@ type ClientT struct {
 	*T
 	run *run
 	rig *rig.Rig // nil until the program is started
+
+	connected bool // the program has connected since its last start
 }
 
 // StartTime is how long a program may take until it shows something or connects.
@@ -52,7 +54,7 @@ func (t *ClientT) start(listen func(context.Context) (net.Listener, error)) {
 	}
 	started, err := rig.Start(t.ctx, t.opts.Programs, listener, func(text string) { t.log.Add("program", record.Shown, text) })
 	if err == nil {
-		t.rig = started
+		t.rig, t.connected = started, false
 	}
 	t.stopIfInterrupted()
 	switch {
@@ -179,43 +181,6 @@ func (t *ClientT) enter(keys string) {
 	}
 }
 
-// Accept waits for the program to connect.
-func (t *ClientT) Accept(who string) *Peer {
-	within := t.opts.Timeout
-	if t.rig.Last == "" && !t.ByHand() {
-		within = max(within, StartTime) // it connects without a command, after its start
-	}
-	t.waitsFor("the program to connect")
-	ctx, cancel := t.within(within)
-	defer cancel()
-	conn, err := t.rig.Accept(ctx)
-	t.stopIfInterrupted()
-	expected := "a connection to " + t.rig.Address
-	switch {
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		shown := quoteOr("nothing new", t.rig.Reaction())
-		t.failIfStuck(expected)
-		t.Fail(NotConnected, expected, "it did not connect within %v; it showed %s", within, shown)
-	case err != nil:
-		t.Fail(BrokeOff, "a connection", "%v", err)
-	}
-	p := newPeer(t.T, who, conn)
-	p.program, p.Arrived = t, t.rig.Wake
-	p.Read()
-	return p
-}
-
-// StopListening closes the program's server address, as if the server were not running.
-// See [ClientT.StartProgramFixed].
-func (t *ClientT) StopListening() { t.rig.StopListening() }
-
-// ListenAgain undoes StopListening.
-func (t *ClientT) ListenAgain() {
-	if err := t.rig.ListenAgain(t.ctx); err != nil {
-		t.Skip("another program has taken the address: %v", err)
-	}
-}
-
 // Screen returns everything that the program has shown, without control characters.
 func (t *ClientT) Screen() string { return t.rig.Text() }
 
@@ -296,9 +261,13 @@ func (t *ClientT) Settled(from int) string {
 // screen, and then the prompt of its menu again. If that does not come, the program may
 // have another one, but must not have ended or hang.
 func (t *ClientT) Returns(from int, prompt string) {
-	if !t.ByHand() && !t.Await(t.opts.Timeout, func() bool { return len(t.Screen()) > from+len(prompt) && strings.HasSuffix(t.Screen(), prompt) }) {
-		t.failIfStuck("to show its menu again")
+	if t.ByHand() || t.Await(t.opts.Timeout, func() bool { return len(t.Screen()) > from+len(prompt) && strings.HasSuffix(t.Screen(), prompt) }) {
+		return
 	}
+	if t.isStarting() && t.Await(StartTime, func() bool { return !t.isStarting() }) {
+		t.awaitQuiet(Silence)
+	}
+	t.failIfStuck("to show its menu again")
 }
 
 // maxTimeouts limits how many timeouts a program may keep showing things until it must

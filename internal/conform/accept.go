@@ -1,0 +1,64 @@
+package conform
+
+import (
+	"errors"
+	"net"
+	"os"
+	"time"
+)
+
+// Accept waits for the program to connect.
+func (t *ClientT) Accept(who string) *Peer {
+	within := t.opts.Timeout
+	if t.rig.Last == "" && !t.ByHand() {
+		within = max(within, StartTime) // it connects without a command, after its start
+	}
+	t.waitsFor("the program to connect")
+	half := within / 2 // the other half is for a program that has just read its first key
+	conn, err := t.accept(half)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		if t.isStarting() {
+			within = max(within, StartTime)
+		}
+		conn, err = t.accept(within - half)
+	}
+	t.stopIfInterrupted()
+	expected := "a connection to " + t.rig.Address
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		shown := quoteOr("nothing new", t.rig.Reaction())
+		t.failIfStuck(expected)
+		t.Fail(NotConnected, expected, "it did not connect within %v; it showed %s", within, shown)
+	case err != nil:
+		t.Fail(BrokeOff, "a connection", "%v", err)
+	}
+	t.connected = true
+	p := newPeer(t.T, who, conn)
+	p.program, p.Arrived = t, t.rig.Wake
+	p.Read()
+	return p
+}
+
+func (t *ClientT) accept(within time.Duration) (net.Conn, error) {
+	ctx, cancel := t.within(within)
+	defer cancel()
+	return t.rig.Accept(ctx)
+}
+
+// isStarting reports whether the program has neither connected yet nor read what was typed. Its
+// output so far may be that of a build tool.
+func (t *ClientT) isStarting() bool {
+	keys, ok := t.rig.Program.(interface{ HasUnread() bool })
+	return ok && !t.connected && keys.HasUnread()
+}
+
+// StopListening closes the program's server address, as if the server were not running.
+// See [ClientT.StartProgramFixed].
+func (t *ClientT) StopListening() { t.rig.StopListening() }
+
+// ListenAgain undoes StopListening.
+func (t *ClientT) ListenAgain() {
+	if err := t.rig.ListenAgain(t.ctx); err != nil {
+		t.Skip("another program has taken the address: %v", err)
+	}
+}
