@@ -165,9 +165,6 @@ func (c *Conn) tend() {
 		c.peer.Probe()
 		c.write()
 	}
-	if g, ok := c.link.(*guest); ok && c.peer.Queued() > sweepSize {
-		c.loop.behind[g] = struct{}{}
-	}
 	switch state := c.peer.State(); {
 	case state == session.Gone:
 		c.close()

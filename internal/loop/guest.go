@@ -34,6 +34,8 @@ type guest struct {
 	writing bool
 	dropped bool // the output is discarded, and so is EOF
 	closed  func()
+	owed    int // bytes that the writer must send to keep up with messages; see charge
+	charged int // the session's Delivered at the last charge
 }
 
 // Serve adds nc to the loop, gives it the session returned by serve, and reads from nc
@@ -104,6 +106,7 @@ func (g *guest) write(iov [][]byte) (n int, all bool, err error) {
 
 func (g *guest) wrote(out []byte, err error) {
 	g.writing = false
+	g.owed -= len(out)
 	switch peer, now := g.conn.peer, g.loop.now; {
 	case g.conn.closed || peer.Dropped(): // the result no longer matters
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -116,6 +119,15 @@ func (g *guest) wrote(out []byte, err error) {
 		peer.Wrote(now, len(out))
 	}
 	g.conn.Touch()
+}
+
+// charge adds new messages to what the writer owes. They count twice, so that it also catches up
+// with older output. Answers do not count: a client could make everybody wait for megabytes of them.
+func (g *guest) charge() (owed int) {
+	peer := g.conn.peer
+	g.owed = min(max(g.owed, 0)+2*(peer.Delivered()-g.charged), peer.Queued())
+	g.charged = peer.Delivered()
+	return g.owed
 }
 
 func (g *guest) busy() bool { return g.writing }

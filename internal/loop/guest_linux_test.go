@@ -6,31 +6,26 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/hub"
 	"parley/internal/loop"
 )
 
-// lateConn is a connection whose writer gets a processor only after many rounds of the loop.
+// lateConn is a connection whose writer has to wait for a processor.
 type lateConn struct {
 	*net.TCPConn
-	loop *loop.Loop
+	wait func()
 	far  io.Reader // takes everything at once
 }
 
 func (c lateConn) Write(b []byte) (int, error) {
-	for range 20 {
-		c.loop.Do(func() {})
-	}
+	c.wait()
 	n, err := c.TCPConn.Write(b)
 	_, _ = io.CopyN(io.Discard, c.far, int64(n))
 	return n, err
 }
 
-// A guest is not a slow reader if only the server's own goroutine is slow.
-//
-// Rules: P-71
-func TestALateWriter(t *testing.T) {
-	const messages = 200 // three times the limit
-	h := open(t, "polled")
+// late adds a guest whose socket always has room, and whose writer calls wait before each write.
+func (h *house) late(t *testing.T, wait func()) *member {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -40,19 +35,57 @@ func TestALateWriter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer far.Close()
+	t.Cleanup(func() { far.Close() })
 	near, err := ln.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
-	talker, joined := h.dial(t), make(chan struct{})
-	go h.loop.Serve(lateConn{near.(*net.TCPConn), h.loop, far}, func(c *loop.Conn) loop.Peer {
-		defer close(joined)
+	joined := make(chan *member, 1)
+	go h.loop.Serve(lateConn{near.(*net.TCPConn), wait, far}, func(c *loop.Conn) loop.Peer {
+		defer func() { joined <- h.last }()
 		return h.serve(c)
 	})
-	<-joined
-	talker.send(strings.Repeat("msg "+strings.Repeat("x", 16_000)+"\n", messages))
+	return <-joined
+}
+
+// A guest is not a slow reader if only the server's own goroutine is slow.
+//
+// Rules: P-71
+func TestALateWriter(t *testing.T) {
+	const messages = 40_000 // three times the limit
+	h := open(t, "polled")
+	h.loop.Do(func() { h.opts.OutboxLimit = 256 << 10 }) // for the messages of one read, but not of two
+	talker := h.dial(t)
+	h.late(t, func() {
+		for range 20 {
+			h.loop.Do(func() {})
+		}
+	})
+	go func() { _, _ = io.WriteString(talker, strings.Repeat("msg text\n", messages)) }()
 	for range messages {
 		talker.expect("", "msgok 1")
+	}
+}
+
+// Nobody waits until a guest's long answer is written, even if messages are behind it.
+//
+// Rules: P-71
+func TestALongAnswerToAGuest(t *testing.T) {
+	h := open(t, "polled")
+	talker, writes := h.dial(t), make(chan struct{}, 20) // a third of the answer
+	defer close(writes)
+	guest := h.late(t, func() { <-writes })
+	line := strings.Repeat("x", 16_000) + "\n"
+	h.loop.Do(func() {
+		guest.Reply(strings.Repeat(line, 60))
+		guest.Proceed(h.loop.Now())
+		guest.Deliver(hub.NewBlock([]byte(strings.Repeat("msg a "+line, 6)), 6))
+	})
+	for range cap(writes) {
+		writes <- struct{}{}
+	}
+	for range 20 { // several sweeps
+		talker.send(line)
+		talker.expect("", "cmderr command not supported")
 	}
 }

@@ -36,6 +36,7 @@ type Peer interface {
 	Deadline() time.Time
 	Output(iov [][]byte) [][]byte
 	Queued() int
+	Delivered() int
 	State() session.State
 	Reads() bool
 	Waiting() []byte
@@ -95,7 +96,7 @@ type Loop struct {
 	dirty   []*Conn             // have output or a new state since the sweep began
 	sweep   []*Conn             // were dirty when the sweep began
 	swept   int                 // how many of sweep are done
-	behind  map[*guest]struct{} // had more than sweepSize to write; see lags
+	behind  map[*guest]struct{} // owed more than sweepSize; see lags
 	tasks   []func()
 	buf     [readSize]byte
 	iov     [gather][]byte
@@ -260,6 +261,11 @@ func (l *Loop) write() {
 	if l.swept == len(l.sweep) {
 		clear(l.sweep)
 		l.sweep, l.dirty = l.dirty, l.sweep[:0]
+		for _, c := range l.sweep {
+			if g, ok := c.link.(*guest); ok && !c.closed && g.charge() > sweepSize {
+				l.behind[g] = struct{}{}
+			}
+		}
 		if l.swept = 0; !l.lags() {
 			l.heard, l.brought = 0, 0
 		}
@@ -272,14 +278,15 @@ func (l *Loop) write() {
 	}
 }
 
-// lags reports whether much output waits for a guest's writer, although its socket has room. The
+// lags reports whether a guest's writer owes much output, although its socket has room. The
 // loop then takes no more than one sweep of input. Otherwise it would outrun its own goroutines,
 // and make slow readers of fast ones (P-71b). It never waits for a full socket.
 func (l *Loop) lags() bool {
 	for g := range l.behind {
-		if (g.writing || g.conn.dirty) && g.conn.peer.Queued() > sweepSize && g.watched.hasRoom() {
+		if (g.writing || g.conn.dirty) && g.charge() > sweepSize && g.watched.hasRoom() {
 			return true
 		}
+		g.owed = min(g.owed, sweepSize) // or a client could save up for a long pause
 		delete(l.behind, g)
 	}
 	return false

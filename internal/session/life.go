@@ -67,10 +67,11 @@ type Life struct {
 
 	lines proto.Splitter
 
-	out      outbox
-	answers  []byte // gathered answers that are not in the outbox yet
-	aside    int    // bytes of memory in an inbox
-	reported int    // bytes reported to Memory
+	out       outbox
+	answers   []byte // gathered answers that are not in the outbox yet
+	aside     int    // bytes of memory in an inbox
+	reported  int    // bytes reported to Memory
+	delivered int    // bytes of all messages so far
 
 	wrote time.Time // when the peer last took output; zero if nothing can be sent
 	// When the peer last sent a byte (P-70). After a failure, in Lingering, or while
@@ -289,6 +290,9 @@ func (l *Life) Output(iov [][]byte) [][]byte { return l.out.gather(iov) }
 
 // Queued returns the number of unsent bytes.
 func (l *Life) Queued() int { return l.out.waiting }
+
+// Delivered returns the size of all messages that were queued so far, in bytes.
+func (l *Life) Delivered() int { return l.delivered }
 
 // Deadline returns the time for the next call of [Life.Timeout]; zero is never.
 func (l *Life) Deadline() time.Time {

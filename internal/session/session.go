@@ -104,6 +104,7 @@ func (s *Session) queue(now time.Time, b *hub.Block) {
 		s.Disconnect(now)
 		return
 	}
+	s.delivered += len(wire)
 	e := entry{bytes: wire, kind: foreign}
 	if b.Private() {
 		e.own = int32(cap(wire))
