@@ -283,7 +283,7 @@ func (l *Loop) write() {
 // and make slow readers of fast ones (P-71b). It never waits for a full socket.
 func (l *Loop) lags() bool {
 	for g := range l.behind {
-		if (g.writing || g.conn.dirty) && g.charge() > sweepSize && g.watched.hasRoom() {
+		if (g.writing || g.conn.dirty) && g.charge() > sweepSize && hasRoom(g.nc) {
 			return true
 		}
 		g.owed = min(g.owed, sweepSize) // or a client could save up for a long pause

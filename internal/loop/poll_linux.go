@@ -200,15 +200,6 @@ func (s *sock) write(iov [][]byte) (n int, all bool, err error) {
 	}
 }
 
-// hasRoom reports whether a write would not wait. s may be nil.
-func (s *sock) hasRoom() bool {
-	if s == nil {
-		return false
-	}
-	n, _ := unix.Poll([]unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLOUT}}, 0)
-	return n > 0
-}
-
 func (*sock) busy() bool { return false }
 
 func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }

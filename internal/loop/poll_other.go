@@ -42,8 +42,6 @@ func (*poller) close()                      {}
 // sock is a polled socket; this system has none.
 type sock struct{}
 
-func (*sock) hasRoom() bool { return false }
-
 // watch does nothing: the kernel breaks connections to vanished peers.
 func (*poller) watch(g *guest) {
 	if raw, err := socketOf(g.nc); err == nil {
