@@ -28,23 +28,28 @@ func TestInterrupted(t *testing.T) {
 	address := silent.Addr().String()
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
-	for _, test := range []struct {
-		args []string
-		want int
-	}{
-		{[]string{"sum", address, "1+1"}, exitInterrupted},
-		{[]string{"menu", address}, exitInterrupted},
-		{[]string{"load", address}, exitInterrupted},
-		{[]string{"cluster", "status", address}, exitInterrupted},
-		{[]string{"serve", "--listen", "127.0.0.1:0", "--sum", "off", "--web", "off", "--log-level", "error"}, exitOK},
-	} {
+	for _, args := range [][]string{{"sum", address, "1+1"}, {"menu", address}, {"load", address}, {"cluster", "status", address}} {
 		var errs bytes.Buffer
 		nobody, _ := io.Pipe()
-		if got := run(ctx, test.args, world{in: nobody, out: io.Discard, err: &errs}); got != test.want || errs.Len() > 0 {
-			t.Errorf("%s: exit code %d, want %d; %s", test.args[0], got, test.want, &errs)
+		if got := run(ctx, args, world{in: nobody, out: io.Discard, err: &errs}); got != exitInterrupted || errs.Len() > 0 {
+			t.Errorf("%s: exit code %d; %s", args[0], got, &errs)
 		}
 	}
+
+	// The server prints its addresses when it listens. Before that, it is like any other command.
+	ctx, interrupt = context.WithCancel(t.Context())
+	defer interrupt()
+	var errs bytes.Buffer
+	args := []string{"serve", "--listen", "127.0.0.1:0", "--sum", "off", "--web", "off", "--log-level", "error"}
+	if got := run(ctx, args, world{out: atOutput(interrupt), err: &errs}); got != exitOK || errs.Len() > 0 {
+		t.Errorf("serve: exit code %d; %s", got, &errs)
+	}
 }
+
+// atOutput is called at each write.
+type atOutput func()
+
+func (f atOutput) Write(b []byte) (int, error) { f(); return len(b), nil }
 
 // A cluster with a node that does not answer has failed.
 func TestSilentNode(t *testing.T) {
