@@ -21,7 +21,8 @@ import (
 
 // Peer is a session as the loop drives it; package session explains the methods.
 // Closing is called before the peer can see EOF, Closed after the connection is closed.
-// If a Peer has a method BeforeClose(fd uintptr), that gets a polled socket between the two.
+// Between the two, an optional method FollowTail(fd uintptr) gets a polled socket that has
+// unsent output.
 type Peer interface {
 	Receive(now time.Time, b []byte)
 	EOF(now time.Time)

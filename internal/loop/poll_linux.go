@@ -206,8 +206,8 @@ func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }
 
 func (s *sock) close(_ bool, closed func()) {
 	s.poller.socks[s.fd] = nil
-	if p, ok := s.conn.peer.(interface{ BeforeClose(fd uintptr) }); ok {
-		p.BeforeClose(uintptr(s.fd))
+	if p, ok := s.conn.peer.(interface{ FollowTail(fd uintptr) }); ok && hasUnsent(s.fd) {
+		p.FollowTail(uintptr(s.fd))
 	}
 	closeFD(s.fd)
 	closed()

@@ -85,4 +85,11 @@ func repeated(call uintptr, fd int, p unsafe.Pointer, a, b int) (int, unix.Errno
 	}
 }
 
+// hasUnsent reports whether output waits in a socket.
+func hasUnsent(fd int) bool {
+	var size int32
+	_, _, _ = unix.RawSyscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCOUTQNSD, uintptr(unsafe.Pointer(&size)))
+	return size > 0
+}
+
 func closeFD(fd int) { _, _, _ = unix.RawSyscall(unix.SYS_CLOSE, uintptr(fd), 0, 0) }

@@ -137,8 +137,8 @@ func (v *visit) Touch() { v.conn.Touch() }
 // Hear is Touch for a session that can handle lines again.
 func (v *visit) Hear() { v.conn.Hear() }
 
-// BeforeClose gets the socket of a connection that the loop polls.
-func (v *visit) BeforeClose(fd uintptr) { v.svc.server.followTail(v.gate, v.ip, fd) }
+// FollowTail gets a socket with unsent output, just before the loop closes it.
+func (v *visit) FollowTail(fd uintptr) { v.svc.server.followTail(v.gate, v.ip, fd) }
 
 // withTail makes the tail of any other connection count at the gate of its place. It returns p.
 func (s *Server) withTail(p *wire.Patient, at place) *wire.Patient {
