@@ -112,6 +112,9 @@ func (o *Options) submissions() (names, ignored []string, err error) {
 		return nil, nil, err
 	}
 	results, _ := os.Stat(o.Results) // it need not exist yet
+	if folder, _ := os.Stat(o.Folder); os.SameFile(folder, results) {
+		return nil, nil, fmt.Errorf("the reports would change the submissions in %s; choose another folder with --results", o.Folder)
+	}
 	for _, entry := range entries {
 		info, err := entry.Info()
 		if err != nil {
@@ -233,7 +236,7 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &done) == nil && done.Key == key {
 		return done.Outcome, nil
 	}
-	if err := errors.Join(os.RemoveAll(job.Work), os.MkdirAll(job.Work, 0o755)); err != nil {
+	if err := prepare(job.Work); err != nil {
 		return outcome, err
 	}
 	if outcome, err = o.judge(ctx, job); err != nil {
@@ -244,6 +247,16 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 		return outcome, err
 	}
 	return outcome, errors.Join(os.RemoveAll(filepath.Join(job.Work, diskFolder)), os.WriteFile(file, text, 0o644))
+}
+
+// prepare creates the folder of a job, and removes the files of an earlier run. Other files stay:
+// after a slip of the teacher, the folder may belong to a submission.
+func prepare(work string) error {
+	err := os.MkdirAll(work, 0o755)
+	for _, name := range []string{recordFile, reportFile, pageFile, diskFolder} {
+		err = cmp.Or(err, os.RemoveAll(filepath.Join(work, name)))
+	}
+	return err
 }
 
 // judge starts a judge for a job and returns its outcome. An error means that the judge
