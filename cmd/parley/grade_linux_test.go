@@ -144,6 +144,21 @@ func TestOrphansOfTheSandbox(t *testing.T) {
 	}
 }
 
+// The sandbox hides an interpreter in the teacher's home folder. That is no student's mistake.
+func TestMissingInterpreterGivesNoGrade(t *testing.T) {
+	class, hidden := t.TempDir(), filepath.Join(t.TempDir(), "python")
+	if err := os.WriteFile(hidden, nil, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	submission(t, class+"/hidden", "sum-client", hidden+" {port}")
+	submission(t, class+"/shell", "client", "cd . && no-such-java {port}")
+	for name, row := range gradesOf(t, class) {
+		if row["points"] != "-" || !strings.Contains(row["remarks"], "cannot be started") {
+			t.Errorf("%s has %s points: %s", name, row["points"], row["remarks"])
+		}
+	}
+}
+
 // Hostile submissions neither disturb others nor see them, and are named as what they are.
 func TestHostileSubmissions(t *testing.T) {
 	class, limits := t.TempDir(), filepath.Join(t.TempDir(), "course.toml")

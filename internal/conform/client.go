@@ -391,13 +391,17 @@ func (t *ClientT) failIfStuck(expected string) {
 
 // failIfEnded fails the check if the program has ended, or ends within d.
 func (t *ClientT) failIfEnded(expected string, d time.Duration) {
-	if t.endsWithin(d) {
-		kind := Crashed
-		if t.rig.Ending() == "exit status 0" {
-			kind = Ended
-		}
-		t.Fail(kind, expected, "the program has ended (%s); its last output: %s", t.rig.Ending(), quoteOr("nothing", t.rig.Tail()))
+	if !t.endsWithin(d) {
+		return
 	}
+	kind, ending, output := Crashed, t.rig.Ending(), quoteOr("nothing", t.rig.Tail())
+	switch {
+	case ending == "exit status 0":
+		kind = Ended
+	case !t.connected && (ending == "exit status 126" || ending == "exit status 127"): // from a shell or a sandbox
+		t.Fail(BrokeOff, "a program that starts", "the program cannot be started (%s): it printed %s", ending, output)
+	}
+	t.Fail(kind, expected, "the program has ended (%s); its last output: %s", ending, output)
 }
 
 // NotCrashed fails the check if the program has ended with an error, or does so in a moment.

@@ -190,6 +190,8 @@ func (b *box) wrap(command []string) []string {
 	if b.asNobody {
 		words = append(words, "--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID",
 			"setpriv", "--reuid="+strconv.Itoa(nobody), "--regid="+strconv.Itoa(nobody), "--clear-groups", "--inh-caps=-all")
+	} else {
+		words = append(words, "env") // unlike bwrap, it has a shell's exit status for a missing program
 	}
 	return append(words, command...)
 }
