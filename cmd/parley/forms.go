@@ -27,11 +27,20 @@ func (d *destination) String() string { return string(*d) }
 
 func (*destination) Type() string { return "file|-" }
 
+// create creates or empties the file. Only its owner can read a new private file.
+func (d destination) create(private bool) (*os.File, error) {
+	if private {
+		return os.OpenFile(string(d), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	}
+	return os.Create(string(d))
+}
+
 // form is a format of a command's result R, with the flag that asks for it.
 type form[R any] struct {
 	flag, usage string
 	encode      func(R, io.Writer) error
 	to          destination
+	private     bool // it has the messages of a chat
 }
 
 // forms are all formats of a result.
@@ -97,7 +106,7 @@ func (all forms[R]) write(result R, stdout io.Writer) error {
 }
 
 func (f *form[R]) save(result R) error {
-	file, err := os.Create(string(f.to))
+	file, err := f.to.create(f.private)
 	if err == nil {
 		err = errors.Join(f.encode(result, file), file.Close())
 	}

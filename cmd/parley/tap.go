@@ -84,7 +84,7 @@ func (f *tapFlags) run(ctx context.Context, w world) error {
 	case f.capture == standardOutput:
 		out = w.err
 	case f.json != "" && f.json != standardOutput:
-		file, err := os.Create(string(f.json))
+		file, err := f.json.create(true)
 		if err != nil {
 			return fmt.Errorf("--json: %w", err)
 		}
@@ -120,7 +120,7 @@ func (f *tapFlags) watcher(w world, printer *tap.Printer) (watchFunc, func() err
 	}
 	file, closeFile := w.out, nothing
 	if f.capture != standardOutput {
-		created, err := os.Create(string(f.capture))
+		created, err := f.capture.create(true)
 		if err != nil {
 			return nil, nil, fmt.Errorf("--pcapng: %w", err)
 		}
