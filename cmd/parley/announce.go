@@ -113,6 +113,9 @@ func reachable(addr *net.TCPAddr) string {
 // writeAddrFile writes the addresses for scripts that wait for them. The file appears with
 // its complete contents.
 func writeAddrFile(path string, addrs []server.Addr) error {
+	if old, err := os.Lstat(path); err == nil && !old.Mode().IsRegular() { // root could replace /dev/null
+		return fmt.Errorf("%s is not a regular file; choose another path", path)
+	}
 	tmp, err := os.CreateTemp(filepath.Dir(path), ".parley-addr-*")
 	if err != nil {
 		return err

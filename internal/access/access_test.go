@@ -87,6 +87,18 @@ func TestBansExpire(t *testing.T) {
 	}
 }
 
+// The link may lead to the only disk that survives a restart.
+func TestBansFollowALink(t *testing.T) {
+	file, link := write(t, "[]"), filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(file, link); err != nil {
+		t.Skip("NOT RUN:", err)
+	}
+	err := Bans{{Target: Target{name: "eve"}}}.Save(link)
+	if bans, _ := OpenBans(file); len(bans) != 1 {
+		t.Errorf("the file has %v: %v", bans, err)
+	}
+}
+
 func TestBadBans(t *testing.T) {
 	for _, text := range []string{"", `[{"target": "192.0.2.7:80"}]`, `[{"target": "eve", "reason": "a\nmsg bob b"}]`} {
 		if _, err := OpenBans(write(t, text)); err == nil {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"time"
@@ -124,6 +125,11 @@ func OpenBans(file string) (all Bans, err error) {
 
 // Save replaces a file. After a crash, it has either the old bans or the new ones.
 func (all Bans) Save(file string) error {
+	if _, err := os.Readlink(file); err == nil { // a rename would replace the link itself
+		if file, err = filepath.EvalSymlinks(file); err != nil {
+			return fmt.Errorf("%w; name the file itself instead of a link to it", err)
+		}
+	}
 	f, err := os.OpenFile(file+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
