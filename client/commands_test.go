@@ -136,6 +136,14 @@ func TestRefused(t *testing.T) {
 	}
 }
 
+func TestLongRefusalIsShortened(t *testing.T) {
+	c := dialogue(t, nil, "> login bob", "< loginerr "+strings.Repeat("x", 10_000))
+	refused, ok := errors.AsType[*client.Refused](c.Login(t.Context(), "bob"))
+	if !ok || refused.Reason != strings.Repeat("x", 512) {
+		t.Errorf("got %.600v", refused)
+	}
+}
+
 // TestRetryAfter reads the seconds of a refusal, where there are any.
 //
 // Rules: P-61

@@ -52,14 +52,15 @@ type Refused struct {
 	Command proto.Verb
 	// Kind is [proto.LoginRefused], [proto.MsgRefused] or [proto.CmdRefused].
 	Kind proto.Kind
-	// Reason is the server's text.
+	// Reason is the server's text, at most its first 512 bytes.
 	Reason string
 
 	is error // one of the errors above, or nil for an unknown reason
 }
 
 func refusal(verb proto.Verb, line []byte, l proto.ServerLine) *Refused {
-	e := &Refused{Command: verb, Kind: l.Kind, Reason: string(l.Text), is: refusals[proto.WithoutDetails(string(line))]}
+	reason := string(l.Text[:min(len(l.Text), 512)])
+	e := &Refused{Command: verb, Kind: l.Kind, Reason: reason, is: refusals[proto.WithoutDetails(string(line))]}
 	if l.Kind == proto.MsgRefused && strings.HasPrefix(e.Reason, "spam") {
 		e.is = ErrSpam
 	}
