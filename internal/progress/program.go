@@ -74,8 +74,13 @@ func (p *Program) Build(ctx context.Context) error {
 	if err := p.exists(command); err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, p.Course.Limits.Build)
+	defer cancel()
 	var output head
 	err := Run(ctx, p.Folder, command, &output)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("the build did not finish within %v; run it yourself to see why: %s", p.Course.Limits.Build, p.Command.Build)
+	}
 	if _, failed := errors.AsType[*exec.ExitError](err); failed && ctx.Err() == nil {
 		return &BuildError{p.Command.Build, string(output)}
 	}
@@ -95,6 +100,7 @@ func (p *Program) run(ctx context.Context, checks []*conform.Check, opts conform
 	if err := prepare(ctx, command, &opts); err != nil {
 		return nil, err
 	}
+	opts.Limit = p.Course.Limits.Time
 	return conform.Run(ctx, p.Part, checks, opts)
 }
 

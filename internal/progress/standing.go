@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
@@ -163,7 +164,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	case err != nil:
 		return nil, err
 	case first == nil && run.Broken != "":
-		return nil, errors.New(run.Broken)
+		return nil, errors.New(strings.Replace(run.Broken, "--limit", "limits.time in course.toml", 1))
 	case first == nil && run.Died == "":
 		return nil, nil
 	}
