@@ -72,6 +72,15 @@ func TestChatPlainPaste(t *testing.T) {
 	hears(t, bot, client.Message{Text: "/close"}, client.Message{Text: "/quit"})
 }
 
+func TestChatPlainPasteLosesNoSlash(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address, "--plain")
+	c.shows(`\n>`)
+	c.press(pasteStart + "// a" + pasteEnd + "\r")
+	hears(t, bot, client.Message{Text: "// a"})
+}
+
 func TestChatFindsEndOfPaste(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)

@@ -19,9 +19,10 @@ type pastes struct {
 	pairs []string   // label, text, label, text
 }
 
-// insert returns one short line itself, and a label for more.
+// insert returns one short line itself, and a label for more. A line that begins with two slashes
+// gets a label too, because Enter would remove one.
 func (p *pastes) insert(lines []string) string {
-	if text := terminal.OneLine(lines); len(lines) <= 1 && len(text) <= longestInserted {
+	if text := terminal.OneLine(lines); len(lines) <= 1 && len(text) <= longestInserted && !strings.HasPrefix(text, "//") {
 		return text
 	}
 	p.mu.Lock()

@@ -78,6 +78,8 @@ func (m *model) edit(key tea.KeyPressMsg) {
 		m.beginSelection(inspecting)
 	case name == "enter":
 		m.submit()
+	case name == "ctrl+j" && !empty: // ends a line that was pasted without marks, or typed before the start
+		input.insert("\n")
 	case name == "ctrl+d" && empty:
 		m.enter("/quit")
 	case name == "tab":
@@ -155,11 +157,15 @@ func (m *model) paste(text string) {
 	m.notice = ""
 	switch input := &m.tab().input; {
 	case len(lines) <= pasteLines && len(text) <= pasteBytes:
-		input.insert(strings.Join(lines, "\n"))
+		text = strings.Join(lines, "\n")
+		if input.left == "" && strings.HasPrefix(text, "//") {
+			input.insert("/") // Enter removes it
+		}
+		input.insert(text)
 	case chat.IsCommand(input.text()): // after "/msg bob ", it must not go to everyone
 		m.notice = m.bad.of("too long for a command; open the conversation, then paste")
 	case len(lines) > 0:
-		m.mode, m.pasted = confirming, terminal.Lines(input.left+text+input.right)
+		m.mode, m.pasted = confirming, terminal.Lines(strings.TrimPrefix(input.left, "/")+text+input.right)
 	}
 }
 

@@ -146,6 +146,7 @@ func TestInput(t *testing.T) {
 		"日e\u0301本<left><back>x":           "日x本",
 		"one two^w^a>":                     ">one ",
 		"??":                               "?",
+		"^jone^jtwo":                       "one\ntwo",
 		"why?":                             "why?",
 		"?change name<enter>":              "/login ",
 		"/dance<enter>":                    "/dance",
@@ -168,6 +169,17 @@ func TestOnlyLongPastesAsk(t *testing.T) {
 		if m.Update(tea.PasteMsg{Content: text}); m.mode == confirming != asks || m.Busy() {
 			t.Errorf("%.10q: mode %d, sending %v", text, m.mode, m.Busy())
 		}
+	}
+}
+
+func TestPasteLosesNoSlash(t *testing.T) {
+	for _, pastes := range [][]string{{"// a"}, {"// a\nb"}, {"// a\nb\nc\nd"}, {"// ", "a\nb\nc\nd"}} {
+		m := online(80, 24)
+		for _, text := range pastes {
+			m.Update(tea.PasteMsg{Content: text})
+		}
+		m.keys("<enter>")
+		m.shows(t, "ann: // a")
 	}
 }
 
@@ -350,6 +362,18 @@ func TestFrameDoesNotDrawMessagesAgain(t *testing.T) {
 	}
 	if short, long := allocations(20), allocations(4000); long > 1.1*short {
 		t.Errorf("a frame has %v allocations, but %v with shorter messages that look the same", long, short)
+	}
+}
+
+func TestKeysShareAFrame(t *testing.T) {
+	p, key := &paced{Model: online(80, 24)}, tea.KeyPressMsg{Code: 'x', Text: "x"}
+	before := p.View().Content
+	_, wait := p.Update(key)
+	if _, again := p.Update(key); again != nil || p.View().Content != before {
+		t.Error("a key has its own frame")
+	}
+	if p.Update(wait()); !strings.Contains(p.View().Content, "xx") {
+		t.Error("the frame lacks the keys")
 	}
 }
 
