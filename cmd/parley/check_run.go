@@ -16,6 +16,7 @@ import (
 // prepare finds the program after the flags have been validated. Until the run is
 // complete, the report's files say that there is no verdict.
 func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, prepare func() error) error {
+	f.forms.salvage(w.args)
 	if err := f.forms.begin(f.noVerdict(kind, "the checks are still running, or were killed")); err != nil {
 		prepare = func() error { return err }
 	}
@@ -53,7 +54,6 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 // grade of another program.
 func (f *checkFlags) refuse(w world, kind conform.Target) func(*cobra.Command, error) error {
 	return func(cmd *cobra.Command, wrong error) error {
-		f.forms.salvage(w.args)
 		return f.check(cmd.Context(), w, kind, func() error { return flagError(cmd, wrong) })
 	}
 }

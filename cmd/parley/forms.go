@@ -52,12 +52,13 @@ func (all forms[R]) register(flags *pflag.FlagSet) {
 	}
 }
 
-// salvage finds the destinations in a command line whose parsing has stopped at a mistake.
+// salvage finds the destinations in a command line that may have a mistake. Parsing may have
+// stopped there, or a flag without a value may have taken the next flag for one.
 func (all forms[R]) salvage(args []string) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	all.register(flags)
-	_ = flags.Parse(args) // we know that they are wrong
+	_ = flags.Parse(args) // the command reports mistakes
 }
 
 // onStdout reports whether a form takes standard output, so that nothing else may

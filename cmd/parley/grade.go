@@ -58,6 +58,7 @@ command and run it again, it continues.`,
 			if f.judge {
 				return grade.Judge(cmd.Context(), w.in, w.out, judgeWith(w))
 			}
+			f.forms.salvage(w.args)
 			if err := errors.Join(f.forms.begin(new(grade.Class)), takes(1, "DIR")(cmd, args)); err != nil {
 				return err
 			}
