@@ -17,7 +17,7 @@ func TestHostileTexts(t *testing.T) {
 		`<svg onload=alert(1)><a href="javascript:x">x</a>`:                          "",
 		`javascript:alert(1) data:text/html,<b>x</b>`:                                "",
 		"\x1b[2J\x1b]0;mine\x07 bell \u009b31m":                                      "?[2J?]0;mine? bell ?31m",
-		"run \u202etxt.sh\u202c now":                                                 "run ?txt.sh\u202c now", // with the override, users see hs.txt and copy txt.sh
+		"run \u202etxt.sh\u202c now":                                                 "run ?txt.sh now", // with the override, users see hs.txt and copy txt.sh
 		"@1 2026-11-22T16:49:00.123Z msg bob not from bob":                           "",
 		"msg bob neither":                                                            "",
 		"a\u2028b\u2029c\u0000":                                                      "a?b?c",
@@ -57,6 +57,32 @@ func TestHostileTexts(t *testing.T) {
 		document.querySelector("#compose").requestSubmit()`, quote("two\nlines \u001b[31m")))
 	tb.waitText("two lines ?[31m")
 	c.expect("msg Anonymous2 two lines ?[31m")
+}
+
+// TestOrderOfLetters reverses texts without an override. Users must see what they copy, and the
+// host to which a link leads.
+func TestOrderOfLetters(t *testing.T) {
+	s := serve(t)
+	c := s.dial()
+	tb := s.open(1280, 800)
+	for i, text := range []string{
+		"run \u2067X\u200fY\u2069",
+		"\u200fX\u061cY",
+		"\u05d0 http://X.example/\u05f3/https://Y.example",
+	} {
+		c.send("msg " + text)
+		tb.wait(fmt.Sprintf(`%s.length === %d`, texts, i+1))
+		at := get[[]float64](tb, `["X", "Y"].map((letter) => {
+			const e = [...document.querySelectorAll("#log .text, #log a")].at(-1), range = new Range();
+			const node = [...e.childNodes].find((node) => node.data.includes(letter));
+			range.setStart(node, node.data.indexOf(letter));
+			range.setEnd(node, range.startOffset + 1);
+			return range.getBoundingClientRect().left;
+		})`)
+		if at[0] >= at[1] {
+			t.Errorf("%+q: Y is to the left of X", text)
+		}
+	}
 }
 
 // long returns texts of the maximum length (P-8). A careless function would need a long time

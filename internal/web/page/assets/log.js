@@ -2,7 +2,7 @@
 // on the message and on the one before it. While the user reads, the position stays.
 import { arrange, button, byId, el, face, write } from "./dom.js";
 import { Scroll } from "./scroll.js";
-import { chunks, clock, day, fullTime, hue, mentions, pieces, sameDay } from "./text.js";
+import { chunks, clock, day, fullTime, hue, mentions, pieces, plain, sameDay } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 /** @typedef {import("./chat.js").Conversation} Conversation */
@@ -329,30 +329,31 @@ export const sender = (name, ...more) => el("div", "sender", el("bdi", `name hue
 export function messageText(text, visible = folded, expanded = () => {}) {
   const e = el("p", "text");
   e.dir = "auto";
-  const all = parts(text);
-  let end = 0;
-  let left = visible;
-  for (; end < all.length && all[end].text.length <= left; end++) left -= all[end].text.length;
-  e.append(...all.slice(0, end).map(piece));
-  if (end < all.length) {
+  const all = plain(text);
+  e.append(...parts(all, visible));
+  if (e.textContent !== all) {
     const more = button("small", "Show all", () => {
-      e.replaceChildren(...all.map(piece));
+      e.replaceChildren(...parts(all));
       e.tabIndex = -1;
       e.focus({ preventScroll: true });
       expanded();
     });
-    e.append(...chunks([...all[end].text].slice(0, left).join("")), more); // half a link is plain text
+    e.append(more);
   }
   return e;
 }
 
-/** Finds the links in a text. If that fails, the text is shown without links. @param {string} text */
-function parts(text) {
+/**
+ * Makes the links and strings of a text. If that fails, the text is shown without links.
+ * @param {string} text
+ * @param {number} [visible] characters at the beginning
+ */
+function parts(text, visible) {
   try {
-    return pieces(text);
+    return pieces(text, visible).map(piece);
   } catch (error) {
     console.warn("a message is shown without links:", error);
-    return chunks(text).map((text) => ({ text }));
+    return chunks(text.slice(0, visible));
   }
 }
 
@@ -361,6 +362,7 @@ function piece({ text, href }) {
   if (!href) return text;
   const a = el("a", "", ...chunks(text));
   a.href = href;
+  a.dir = "ltr"; // otherwise a Hebrew letter could move the path in front of the host
   a.target = "_blank";
   a.rel = "noopener noreferrer";
   return a;

@@ -1,18 +1,18 @@
 // Functions for texts: links, times, names and control characters.
 
-// Characters that change the text direction could make a link look like another one.
-const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}]+/giu;
+const url = /https?:\/\/[^\s<>"'`]+/giu;
 
-/** Longer addresses and further links stay plain text, because links cost the browser far more time than text. */
+/** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;
 const maxLinks = 100;
 
 /**
  * Splits a text into links and the short strings between them.
  * @param {string} text
+ * @param {number} [visible] characters at the beginning; the rest is left out, and half a link is plain text
  * @returns {{ text: string, href?: string }[]}
  */
-export function pieces(text) {
+export function pieces(text, visible = text.length) {
   /** @type {{ text: string, href?: string }[]} */
   const found = [];
   const between = (/** @type {number} */ from, /** @type {number} */ to) => {
@@ -22,14 +22,15 @@ export function pieces(text) {
   let links = 0;
   for (const match of text.matchAll(url)) {
     const link = trimLink(match[0]);
+    if (++links > maxLinks || match.index + link.length > visible) break;
     const href = address(link);
     if (!href) continue;
     between(end, match.index);
     found.push({ text: link, href });
     end = match.index + link.length;
-    if (++links === maxLinks) break;
   }
-  between(end, text.length);
+  const inPair = (text.codePointAt(visible - 1) ?? 0) > 0xffff;
+  between(end, inPair ? visible + 1 : visible);
   return found;
 }
 
@@ -79,8 +80,8 @@ const directions = /\p{Bidi_Control}/gu;
 export const harmless = (text) => text.replace(controls, "?");
 
 /**
- * Removes changes of the text direction. Names, titles and notifications need this,
- * because they are not isolated from the text around them.
+ * Removes changes of the text direction. Invisible marks between letters reverse them just like
+ * an override.
  * @param {string} text
  */
 export const plain = (text) => text.replace(directions, "");

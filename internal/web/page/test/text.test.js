@@ -23,7 +23,19 @@ test("only http and https become links", () => {
     assert.deepEqual(links(text), [], text);
   }
   assert.deepEqual(links('<a href="https://a.example/">'), ["https://a.example/"]);
-  assert.deepEqual(links("https://a.example/\u202egpj.exe"), ["https://a.example/"]);
+});
+
+test("only a limited number of visible addresses is parsed", (t) => {
+  const { mock } = t.mock.method(globalThis, "URL");
+  pieces("http://[ ".repeat(1800));
+  assert.equal(mock.callCount(), 100);
+  pieces("http://a ".repeat(1800), 20);
+  assert.equal(mock.callCount(), 102);
+});
+
+test("the beginning of a text has no half of a link or a character", () => {
+  assert.deepEqual(pieces("http://a.example", 9), [{ text: "http://a." }]);
+  assert.deepEqual(pieces("a😀b", 2), [{ text: "a😀" }]);
 });
 
 test("no part of a text is lost", () => {
