@@ -34,7 +34,10 @@ func TestWireView(t *testing.T) {
 	} {
 		e := fmt.Sprintf(row, line.form)
 		tb.wait(e)
-		tb.run(fmt.Sprintf(`{ const e = %s; e.scrollIntoView({ block: "nearest" }); document.querySelector("#wire-means").textContent = "" }`, e))
+		tb.run(`document.querySelector("#wire-means").textContent = ""`)
+		tb.do(twoFrames) // that changes the height of the list
+		tb.run(e + `.scrollIntoView({ block: "nearest" })`)
+		tb.do(twoFrames)
 		explained := fmt.Sprintf(`document.querySelector("#wire-means").textContent.includes(%s)
 			&& document.querySelector("#wire-means .rules").textContent === %s`, quote(line.means), quote(line.rules))
 		at := get[[]float64](tb, fmt.Sprintf(`(() => { const r = %s.getBoundingClientRect(); return [r.x + 150, r.y + r.height / 2]; })()`, e))

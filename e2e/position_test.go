@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
@@ -191,5 +192,99 @@ func TestDraftGrows(t *testing.T) {
 		if left := get[float64](tb, strings.ReplaceAll(toEnd, "#log", "#wire-lines")); left > 2 {
 			t.Errorf("in a window %d high the wire view ends %.0f pixels further down", height, left)
 		}
+	}
+}
+
+// following is true if the log is at its end, and follows it.
+const following = `document.querySelector("#latest").hidden &&
+	(({ scrollHeight, scrollTop, clientHeight }) => scrollHeight - scrollTop - clientHeight < 3)(document.querySelector("#log"))`
+
+// TestWiderAndLower turns a phone. Fewer lines move the log up, and then a lower box hides its end.
+func TestWiderAndLower(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb := s.reader()
+	tb.click("#latest")
+	for _, size := range [][2]int64{{390, 800}, {844, 390}, {390, 844}, {600, 700}} {
+		tb.do(chromedp.EmulateViewport(size[0], size[1], chromedp.EmulateMobile))
+		tb.wait(fmt.Sprintf(`innerWidth === %d && document.body.clientHeight === %d`, size[0], size[1]))
+		tb.do(twoFrames)
+		if !get[bool](tb, following) {
+			t.Fatalf("at %v the log no longer follows", size)
+		}
+	}
+}
+
+// TestRoundedEnd moves the log up by a pixel, as Chromium does if the user scrolls down at the end.
+func TestRoundedEnd(t *testing.T) {
+	tb := serve(t, "--spam-rate", "0").reader()
+	tb.click("#latest")
+	tb.run(`document.querySelector("#log").scrollTop -= 1`)
+	tb.do(twoFrames)
+	if !get[bool](tb, following) {
+		t.Error("the log no longer follows")
+	}
+}
+
+// TestEndKey checks that the key End needs no animation, during which the end could move on.
+func TestEndKey(t *testing.T) {
+	tb := serve(t, "--spam-rate", "0").reader()
+	if !get[bool](tb, `document.querySelector("#log").dispatchEvent(new KeyboardEvent("keydown", { key: "End" })), `+following) {
+		t.Error("the log does not follow at once")
+	}
+}
+
+// TestFollowsWithoutFocus has a window on a projector. The room drops its first unread message.
+func TestFollowsWithoutFocus(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	tb := s.open(1280, 800)
+	tb.run(window + `put("behind")`)
+	for _, part := range [][2]int{{0, 1}, {1, 1000}, {1000, 1001}} {
+		c.lines(part[0], part[1])
+		tb.waitText(fmt.Sprint("line ", part[1]-1))
+	}
+	if !get[bool](tb, following) {
+		t.Error("the log no longer follows")
+	}
+}
+
+// TestWireStays reads older lines of a full wire view, which drops a line for each new one.
+func TestWireStays(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	tb := s.open(1280, 800)
+	c.lines(0, 500)
+	tb.waitText("line 499")
+	tb.click("#show-wire")
+	tb.do(twoFrames)
+	tb.run(`window.row = document.querySelector("#wire-lines").children[300]; row.scrollIntoView({ block: "nearest" })`)
+	tb.do(twoFrames)
+	was := get[float64](tb, `row.getBoundingClientRect().top`)
+	c.lines(500, 505)
+	tb.waitText("line 504")
+	if moved := get[float64](tb, `row.getBoundingClientRect().top`) - was; math.Abs(moved) > 10 {
+		t.Errorf("the line moved by %.0f pixels", moved)
+	}
+}
+
+// TestSecondSearch searches again at the end of the results. The best matches must be visible.
+func TestSecondSearch(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	c.request("stamp", "modeok") // answers wait for the disk
+	for range 15 {
+		c.request("msg apple", "msgok")
+		c.request("msg pear", "msgok")
+	}
+	tb := s.open(1280, 800)
+	tb.click("#show-search")
+	const list = `document.querySelector("#search-list")`
+	for _, word := range []string{"apple", "pear"} {
+		tb.run(fmt.Sprintf(`document.querySelector("#search-words").value = %q; document.querySelector("#search-form").requestSubmit()`, word))
+		tb.wait(fmt.Sprintf(`%s.textContent.includes(%q)`, list, word))
+		if top := get[float64](tb, list+`.scrollTop`); top != 0 {
+			t.Errorf("the results for %s begin at pixel %v", word, top)
+		}
+		tb.run(list + `.scrollTop = 300`)
 	}
 }

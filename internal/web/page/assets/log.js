@@ -35,8 +35,6 @@ export class LogView {
   #conversation = null;
   /** Our name when the log was last drawn. */
   #me = "";
-  /** The first new message when the log was last drawn. @type {Message | null} */
-  #firstNew = null;
   /** The first visible message and its position, unless the user is at the end. @type {{ message: Message, top: number } | null} */
   #position = null;
   #box = byId("log");
@@ -59,6 +57,11 @@ export class LogView {
     this.#latest.addEventListener("click", () => {
       this.toEnd();
       this.#moveFocus();
+    });
+    this.#box.addEventListener("keydown", (event) => {
+      if (event.key !== "End" || event.shiftKey) return;
+      event.preventDefault(); // the browser's smooth scroll would miss messages that arrive meanwhile
+      this.toEnd();
     });
     document.addEventListener("visibilitychange", () => {
       if (document.hidden) this.#updateSeen();
@@ -84,6 +87,7 @@ export class LogView {
 
   toEnd() {
     this.#scroll.following = true;
+    this.#position = null;
     this.#follow();
   }
 
@@ -142,13 +146,14 @@ export class LogView {
       this.#position = null;
     }
     const before = this.#drawn.size;
+    // After a truncation, the first new message is one that has long been in the log.
+    const appears = c.firstNew && !this.#drawn.has(c.firstNew);
     const elements = this.#elements(c);
     // A screen reader announces new messages, but not a whole history.
     this.#box.ariaBusy = String(switched || elements.length - before > maxAnnounced);
     arrange(this.#box, elements);
     this.#restorePosition();
-    this.#follow(switched || c.firstNew !== this.#firstNew ? c.firstNew : null);
-    this.#firstNew = c.firstNew;
+    this.#follow(appears ? c.firstNew : null);
     this.#drawEmpty(c);
     this.#loadOlder();
   }

@@ -3,11 +3,14 @@
 /** Within this distance from the end, in pixels, the user counts as being at the end. */
 const nearEnd = 30;
 
+/** Browsers round positions in several ways. At the end, even a scroll downwards can move the box up by a pixel or two. */
+const rounding = 3;
+
 /**
  * Browsers send the same event when the user scrolls and when the layout changes: a
  * higher box, or one with less content, cannot stay where it was. Only the user decides
- * whether the box follows. A change of the layout leaves the box at its very end, with
- * another height or other content than before.
+ * whether the box follows. After a change of the layout, the box or its content has another
+ * height than before.
  */
 export class Scroll {
   /** Is the user at the end, so that the box follows? */
@@ -26,31 +29,27 @@ export class Scroll {
   constructor(box, { scrolled = () => {}, resized = () => this.follow() } = {}) {
     this.#box = box;
     this.#listener = { scrolled, resized };
-    box.addEventListener("scroll", () => this.check(true), { passive: true });
+    box.addEventListener("scroll", () => this.check(), { passive: true });
     new ResizeObserver(resized).observe(box);
   }
 
-  /**
-   * Finds out why the position has changed, and calls the listener.
-   * @param {boolean} [event] false before the browser's event: then only a scroll in an unchanged layout is the user's
-   */
-  check(event = false) {
+  /** Finds out why the position has changed, and calls the listener. */
+  check() {
     const { top, height, content } = this.#last;
     const { scrollTop, clientHeight, scrollHeight } = this.#box;
     if (scrollTop === top) return;
-    const changed = clientHeight !== height || scrollHeight !== content;
-    if (changed && (!event || this.#below() < 1)) return this.#listener.resized();
+    if (clientHeight !== height || scrollHeight !== content) return this.#listener.resized();
     this.accept();
     this.#listener.scrolled();
   }
 
   /**
-   * Takes the present position as the user's choice. The first pixel upwards leaves the end.
+   * Takes the present position as the user's choice. The first pixels upwards leave the end.
    * Otherwise each new message would undo a slow scroll.
    */
   accept() {
     const up = this.#box.scrollTop < this.#last.top;
-    this.following = this.#below() < (up ? 1 : nearEnd);
+    this.following = this.#below() < (up ? rounding : nearEnd);
     this.#remember();
   }
 

@@ -35,5 +35,6 @@ export class SearchView {
         return el("li", "", sender(line.from, el("time", "", `${day(when)}, ${clock(when)}`)), messageText(line.text));
       }),
     );
+    this.#list.scrollTop = 0;
   }
 }
