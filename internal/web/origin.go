@@ -28,7 +28,7 @@ func ParseOrigin(text string) (Origin, error) {
 			return o, noOrigin(text, "browsers reach a chat by http or https only")
 		}
 	}
-	if ip, err := netip.ParseAddr(rest); err == nil {
+	if ip, err := netip.ParseAddr(rest); err == nil && ip.Zone() == "" {
 		o.host = ip.String()
 		return o, nil
 	}
@@ -45,7 +45,7 @@ func ParseOrigin(text string) (Origin, error) {
 		return o, noOrigin(text, "there are no patterns: give the flag once for each host")
 	case o.port != "" && (portErr != nil || n < 1 || n > 65535), strings.HasSuffix(rest, ":"):
 		return o, noOrigin(text, "the port is a number from 1 to 65535")
-	case err == nil:
+	case err == nil && ip.Zone() == "": // a zone is any text, and the log would advise it as part of a command
 		o.host = ip.String()
 	case !isName(o.host):
 		return o, noOrigin(text, "a host is a name of letters, digits, dots and hyphens (others as xn--...), or an address")

@@ -187,6 +187,8 @@ func TestParseOrigin(t *testing.T) {
 		".":                        "letters",
 		"a..b":                     "letters",
 		"null":                     "null",
+		"::1%;reboot":              "letters", // the log would advise this command
+		"[fe80::1%eth0]:8080":      "letters",
 		"[::1":                     "letters",
 		strings.Repeat("a", 300):   "letters",
 		"chat.example\nevil":       "letters",
