@@ -24,7 +24,7 @@ func (s *Server) administration(name, address string, pages http.Handler, known 
 	// One address cannot take all places.
 	return &service{
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
-		http: s.newHTTP(ownHost(inTime(pages), known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
+		http: s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
 }
 
@@ -80,6 +80,20 @@ func ownHost(next http.Handler, ours []web.Origin) http.Handler {
 		if host != "localhost" && net.ParseIP(strings.Trim(host, "[]")) == nil &&
 			!slices.ContainsFunc(ours, func(o web.Origin) bool { return o.HasName(r.Host) }) {
 			http.Error(w, "use the address of this machine, or allow its name with --web-origin", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// ownPages refuses requests that a browser marks as those of a foreign page, except for links.
+// Such a page cannot read answers, but it could fill the places of its address with long profiles.
+func ownPages(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		site := r.Header.Get("Sec-Fetch-Site")
+		if (site == "cross-site" || site == "same-site") && r.Header.Get("Sec-Fetch-Dest") != "document" {
+			w.Header().Set("Connection", "close")
+			http.Error(w, "other pages may not use this address; open it in its own tab", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -154,18 +154,39 @@ func TestAdminHost(t *testing.T) {
 		"localhost:9130": http.StatusOK, "10.0.0.5:9130": http.StatusOK, "[fe80::1]:9130": http.StatusOK,
 		"chat.example:9130": http.StatusOK, "evil.example:9130": http.StatusForbidden,
 	} {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+addrs["admin"]+"/healthz", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		req.Host, req.Close = host, true // or the connection outlives the test
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		resp.Body.Close()
-		if resp.StatusCode != want {
-			t.Errorf("host %s: status %d, want %d", host, resp.StatusCode, want)
+		if got := healthStatus(t, addrs["admin"], host, http.Header{}); got != want {
+			t.Errorf("host %s: status %d, want %d", host, got, want)
 		}
 	}
+}
+
+// A foreign page cannot read a profile, but it could start some, which hold their places for minutes.
+func TestAdminForeignPage(t *testing.T) {
+	opts := options()
+	opts.Admin = ":0"
+	_, addrs := start(t, opts)
+	for from, want := range map[[2]string]int{
+		{"cross-site", "empty"}: http.StatusForbidden, {"same-site", "iframe"}: http.StatusForbidden,
+		{"cross-site", "document"}: http.StatusOK, {"same-origin", "empty"}: http.StatusOK,
+	} {
+		header := http.Header{"Sec-Fetch-Site": {from[0]}, "Sec-Fetch-Dest": {from[1]}}
+		if got := healthStatus(t, addrs["admin"], "localhost", header); got != want {
+			t.Errorf("%v: status %d, want %d", header, got, want)
+		}
+	}
+}
+
+func healthStatus(t *testing.T, address, host string, header http.Header) int {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/healthz", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Host, req.Header, req.Close = host, header, true // or the connection outlives the test
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp.Body.Close()
+	return resp.StatusCode
 }
