@@ -82,9 +82,14 @@ func messageJSON(m client.Message) string {
 // visibleJSON encodes plain fields unchanged, with escapes for all that a terminal would act upon.
 func visibleJSON(fields any) string {
 	object, _ := json.Marshal(fields) // strings and numbers cannot fail
+	return escapeJSON(object)
+}
+
+// escapeJSON escapes what Go's encoders leave in strings, such as U+0085 and U+202E.
+func escapeJSON(object []byte) string {
 	var b strings.Builder
 	for _, r := range string(object) {
-		if strconv.IsPrint(r) {
+		if strconv.IsPrint(r) || r == '\n' {
 			b.WriteRune(r)
 			continue
 		}

@@ -63,3 +63,13 @@ func (w *logWriter) close() {
 	case <-time.After(logPatience):
 	}
 }
+
+// jsonLog escapes each record, so that no text of a client splits a line or acts on a terminal.
+type jsonLog struct{ to io.Writer }
+
+func (l jsonLog) Write(record []byte) (int, error) {
+	if _, err := io.WriteString(l.to, escapeJSON(record)); err != nil {
+		return 0, err
+	}
+	return len(record), nil
+}

@@ -41,3 +41,15 @@ func TestLogWriterNeverWaits(t *testing.T) {
 		}
 	})
 }
+
+// Anybody can put a text into the log, for example as an Origin.
+func TestLogEscapes(t *testing.T) {
+	for _, format := range []string{"text", "json"} {
+		var out strings.Builder
+		f := serveFlags{logFormat: choice{value: format}}
+		f.logger(&out, nil).Warn("refused", "value", "é\u0085\u009b\u202e\u2028\n")
+		if got := out.String(); !strings.Contains(got, `"é\u0085\u009b\u202e\u2028\n"`) || !strings.HasSuffix(got, "\n") {
+			t.Errorf("%s: %q", format, got)
+		}
+	}
+}

@@ -279,7 +279,7 @@ func (f *serveFlags) level() (level slog.Level) {
 func (f *serveFlags) logger(to io.Writer, level slog.Leveler) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: level}
 	if f.logFormat.value == "json" {
-		return slog.New(slog.NewJSONHandler(to, opts))
+		return slog.New(slog.NewJSONHandler(jsonLog{to}, opts))
 	}
 	return slog.New(slog.NewTextHandler(to, opts))
 }
