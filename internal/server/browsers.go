@@ -31,7 +31,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
-		Downloads: opts.Downloads,
+		Downloads: opts.Downloads, PeerTimeout: opts.PeerTimeout,
 	}), answerTimeout)
 	svc.trustProxies()
 	return svc

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,13 +43,15 @@ type conn struct {
 	// Fixed after construction.
 	nc       net.Conn
 	received chan struct{} // closed when the reader has ended
+	patience time.Duration // the least time for a pong
 
 	// Owned by the reader.
 	in    *bufio.Reader
 	early []byte // what came with the request
+	seen  int64  // how much of sent even a slow browser has read
 
-	unread atomic.Int64 // bytes written since the last one came
-	flush  sync.WaitGroup
+	sent  atomic.Int64 // bytes so far; a ping carries this number, and its pong returns it
+	flush sync.WaitGroup
 
 	mu      sync.Mutex // guards all below
 	changed sync.Cond
@@ -69,8 +72,9 @@ type conn struct {
 	out     frames
 }
 
-func newConn(nc net.Conn, early []byte) *conn {
+func newConn(nc net.Conn, early []byte, peerTimeout time.Duration) *conn {
 	c := &conn{nc: nc, early: early, received: make(chan struct{}), sending: make(chan struct{}, 1)}
+	c.patience = pongWithin + max(peerTimeout-pingEvery, 0)
 	c.in = bufio.NewReaderSize(lifeline{c}, readSize)
 	c.changed.L = &c.mu
 	return c
@@ -141,7 +145,7 @@ func (c *conn) Write(p []byte) (written int, err error) {
 // took. The caller holds sending.
 func (c *conn) send() (n int, err error) {
 	n, sent, err := c.out.writeTo(c.nc)
-	c.unread.Add(int64(sent))
+	c.sent.Add(int64(sent))
 	return n, err
 }
 
@@ -313,19 +317,22 @@ func (l lifeline) Read(p []byte) (int, error) {
 		l.early = l.early[n:]
 		return n, nil
 	}
-	wait := pingEvery
+	began, wait := time.Now(), pingEvery
 	for asked := false; ; asked = true {
 		_ = l.nc.SetReadDeadline(time.Now().Add(wait)) // an error shows at the read
 		n, err := l.nc.Read(p)
+		sent := l.sent.Load()
+		l.seen = min(max(l.seen, sent-maxUnread), sent)
 		if n > 0 {
-			l.unread.Store(0)
+			// A browser can send while it is far behind, so only the time counts.
+			l.seen = min(l.seen+int64(time.Since(began)*slowest/time.Second), sent)
 			return n, nil // the error comes again
 		}
 		if asked || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return 0, err
 		}
-		wait = pongWithin + time.Duration(min(l.unread.Load(), maxUnread))*time.Second/slowest
-		l.answer(opPing, nil)
+		wait = l.patience + time.Duration(sent-l.seen)*time.Second/slowest
+		l.answer(opPing, strconv.AppendInt(nil, sent, 10))
 	}
 }
 
@@ -371,6 +378,9 @@ func (c *conn) readControl(h header) error {
 		return parseClose(payload)
 	case opPing:
 		c.answer(opPong, payload)
+	case opPong:
+		seen, _ := strconv.ParseInt(string(payload), 10, 64) // 0 if it answers no ping
+		c.seen = max(c.seen, seen)
 	}
 	return nil
 }

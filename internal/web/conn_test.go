@@ -2,9 +2,12 @@ package web
 
 import (
 	"errors"
+	"io"
 	"net"
 	"os"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // stingy is a network that takes the beginning and then nothing until the time is over.
@@ -23,7 +26,43 @@ func (s *stingy) Write([]byte) (int, error) {
 // Rules: P-71
 func TestTimeoutInAFrame(t *testing.T) {
 	nc := new(stingy)
-	if _, err := newConn(nc, nil).Write([]byte("a line\n")); !errors.Is(err, os.ErrDeadlineExceeded) || nc.writes != 1 {
+	if _, err := newConn(nc, nil, 0).Write([]byte("a line\n")); !errors.Is(err, os.ErrDeadlineExceeded) || nc.writes != 1 {
 		t.Errorf("%v, after %d times the time", err, nc.writes)
+	}
+}
+
+// A proxy takes all output at once, so only time and pongs show how much a browser has read.
+//
+// Rules: P-11, P-91
+func TestTimeForAPong(t *testing.T) {
+	const output = 100 * slowest
+	for name, tc := range map[string]struct {
+		peerTimeout time.Duration
+		output      int64
+		op          byte // of the browser's last frame, which follows the first ping
+		want        time.Duration
+	}{
+		"a line proves nothing":      {0, output, opText, 110 * time.Second},
+		"a pong proves all":          {0, output, opPong, 30 * time.Second},
+		"little output is read soon": {0, slowest, opText, 30 * time.Second},
+		"the time has a limit":       {0, 100 * output, opText, 138 * time.Second},
+		"a longer peer timeout":      {time.Minute, 0, opPong, 70 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			browser, nc := net.Pipe()
+			c := newConn(nc, nil, tc.peerTimeout)
+			defer c.Close()
+			c.sent.Store(tc.output)
+			go c.receive()
+			ping := make([]byte, maxControl)
+			n, _ := browser.Read(ping)
+			_, _ = browser.Write(append([]byte{0x80 | tc.op, 0x80 | ping[1], 0, 0, 0, 0}, ping[2:n]...))
+			go func() { _, _ = io.Copy(io.Discard, browser) }()
+			last := time.Now()
+			<-c.received
+			if got := time.Since(last).Round(time.Second); got != tc.want {
+				t.Errorf("%s: the browser had %v, want %v", name, got, tc.want)
+			}
+		})
 	}
 }

@@ -3,6 +3,7 @@ package web
 import (
 	"net"
 	"net/http"
+	"time"
 )
 
 // Options say how browsers are served.
@@ -17,6 +18,8 @@ type Options struct {
 	Board bool
 	// Downloads, if not empty, is a folder with the files of a release. /get offers them.
 	Downloads string
+	// PeerTimeout is how long a browser may be unreachable (P-11). Pings never allow less.
+	PeerTimeout time.Duration
 	// Serve runs a session over a connection until it is closed. Before it closes that,
 	// it may call end: the close frame tells why.
 	Serve func(nc net.Conn, end func(Ending))
