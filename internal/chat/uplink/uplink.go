@@ -27,6 +27,7 @@ const (
 	pollPeriod   = 5 * time.Second        // servers announce neither joins nor departures (P-14)
 	firstPace    = 105 * time.Millisecond // from an answer to the next message (P-60)
 	maxPace      = time.Second            // every spam filter allows this pace
+	maxExtra     = 2 * time.Minute        // enough for a block of 1 MiB at 9 KiB/s
 	maxUnread    = 100_000                // messages that wait for the reader of events
 )
 
@@ -57,9 +58,10 @@ type Uplink struct {
 	// Owned by Run.
 	done   <-chan struct{}
 	status Status
-	name   string // that the user wants
-	last   int64  // ID of the newest public message
-	inbox  bool   // the server's inbox may have messages, which end with the connection
+	name   string        // that the user wants
+	last   int64         // ID of the newest public message
+	inbox  bool          // the server's inbox may have messages, which end with the connection
+	extra  time.Duration // added to Timeout until a catch-up succeeds
 }
 
 // New returns an uplink that connects when it runs.
@@ -146,7 +148,7 @@ func (u *Uplink) Run(ctx context.Context) {
 // persist connects again and again, until ctx ends or the server sends us away.
 func (u *Uplink) persist(ctx context.Context, address string) {
 	if address != u.status.Address {
-		u.status, u.last = Status{Address: address}, 0
+		u.status, u.last, u.extra = Status{Address: address}, 0, 0
 	}
 	for backoff := firstBackoff; ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {
 		u.enter(Connecting, nil)

@@ -20,8 +20,8 @@ import (
 const greeting = "> help|supported login msg|> login ann|loginok|> users|users ann"
 
 // run runs an uplink in a bubble, with one script for each connection. A script has steps
-// between bars: "> LINE" expects a line, "close" closes, and all others are sent. After
-// its script, a server hangs.
+// between bars: "> LINE" expects a line, "close" closes, "slowly" waits, and all others
+// are sent. After its script, a server hangs.
 func run(t *testing.T, scripts []string, test func(*testing.T, *uplink.Uplink)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -47,6 +47,8 @@ func play(t *testing.T, conn net.Conn, script string) {
 		switch want, expected := strings.CutPrefix(step, "> "); {
 		case step == "close":
 			return
+		case step == "slowly":
+			<-time.After(3 * uplink.DefaultTimeout)
 		case !expected:
 			io.WriteString(conn, step+"\n")
 		case lines.Scan() && lines.Text() != want:
@@ -243,4 +245,16 @@ func TestLostInboxIsAGap(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSlowLinkCatchesUp(t *testing.T) {
+	const script = "> help|supported stamp history|> history 1|history 0|> stamp|modeok|" +
+		"> history since 0|slowly|history 0|> login ann|loginok|> users|users ann"
+	run(t, []string{script, script, script}, func(t *testing.T, u *uplink.Uplink) {
+		reach(t, u, uplink.Online)
+		began := time.Now()
+		if reach(t, u, uplink.Waiting); time.Since(began) > 2*uplink.DefaultTimeout {
+			t.Errorf("later, it took %v to notice that the server hangs", time.Since(began))
+		}
+	})
 }

@@ -57,9 +57,13 @@ func (v *visit) greet(ctx context.Context) error {
 		return err
 	}
 	gap, err := v.catchUp(ctx)
+	if errors.Is(err, context.DeadlineExceeded) { // on a slow link, the same time would never be enough
+		v.extra = min(2*v.extra+v.opts.Timeout, maxExtra)
+	}
 	if fatal(err) != nil {
 		return err
 	}
+	v.extra = 0
 	if v.status.known && (gap || err != nil || v.inbox) {
 		v.emit(Gap{})
 	}
@@ -103,7 +107,7 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 			v.emit(Backlog(newest.Messages))
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
 	return v.conn.CatchUp(ctx, v.last, v.deliver)
 }
@@ -185,7 +189,7 @@ func (v *visit) serve(ctx context.Context, r *Request) error {
 
 // ask sends a command, waits for the answer, and records its effect.
 func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
-	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
 	switch name, text := string(cmd.Name), string(cmd.Text); cmd.Verb {
 	case proto.Login:
