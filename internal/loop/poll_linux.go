@@ -137,12 +137,12 @@ func (p *poller) unwatch(g *guest) {
 
 // sock is a TCP connection, or a listener.
 type sock struct {
-	poller  *poller
-	fd      int
-	life    int32
-	more    bool // read until nothing is left, because short reads no longer mean that
-	emptied bool // the queue of this listener has been empty
-	conn    *Conn
+	poller *poller
+	fd     int
+	life   int32
+	more   bool // read until nothing is left, because short reads no longer mean that
+	passes bool // all connections in the queue of this listener have its options
+	conn   *Conn
 
 	listener *net.TCPListener // if not nil, this accepts connections; the reference prevents its closing
 	accept   func()
@@ -228,6 +228,7 @@ func (l *Loop) Listen(ln *net.TCPListener, serve func(c *Conn, remote netip.Addr
 	if err := raw.Control(func(fd uintptr) { s.fd = int(fd) }); err != nil {
 		return err
 	}
+	protocol, _ := unix.GetsockoptInt(s.fd, unix.SOL_SOCKET, unix.SO_PROTOCOL)
 	s.accept = func() {
 		// Like a connection, a listener waits for its turn. Otherwise clients that connect, send a lot
 		// and leave at once would be accepted faster than their lines are handled.
@@ -242,7 +243,7 @@ func (l *Loop) Listen(ln *net.TCPListener, serve func(c *Conn, remote netip.Addr
 				l.open(s, fd, remote, serve)
 			case unix.ECONNABORTED, unix.EINTR:
 			case unix.EAGAIN:
-				s.emptied = true
+				s.passes = protocol == unix.IPPROTO_TCP // MPTCP passes on only some
 				return
 			default:
 				l.poller.rest(s)
@@ -266,7 +267,7 @@ func (p *poller) resume(s *sock) {
 
 // open turns a socket from a listener into a connection.
 func (l *Loop) open(from *sock, fd int, remote netip.AddrPort, serve func(c *Conn, remote netip.AddrPort) Peer) {
-	if !from.emptied { // the socket may be older than the listener's options
+	if !from.passes { // the socket may be older than the listener's options
 		wire.Inherit(from.fd, fd)
 	}
 	var c struct { // one allocation for both

@@ -16,18 +16,26 @@ import (
 //
 // Rules: P-11, P-71
 func TestSocketOptionsOfAcceptedConnections(t *testing.T) {
-	t.Run("opened", func(t *testing.T) { checkListeners(t, false) })
-	t.Run("inherited", func(t *testing.T) { checkListeners(t, true) })
+	t.Run("opened", func(t *testing.T) { checkListeners(t, false, false) })
+	t.Run("inherited", func(t *testing.T) { checkListeners(t, true, false) })
+	t.Run("inherited with MPTCP", func(t *testing.T) {
+		fd, _ := unix.Socket(unix.AF_INET, unix.SOCK_STREAM, unix.IPPROTO_MPTCP) // an error shows below
+		defer unix.Close(fd)
+		if _, err := unix.GetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_KEEPIDLE); err != nil {
+			t.Skipf("this kernel has no MPTCP with our options: %v", err)
+		}
+		checkListeners(t, true, true)
+	})
 }
 
-func checkListeners(t *testing.T, inherited bool) {
+func checkListeners(t *testing.T, inherited, multipath bool) {
 	opts := options()
 	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
 	opts.TLSListen, opts.Web, opts.Admin = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
 	early := make(map[string]*peer) // connections from before the start, by address
 	if inherited {
 		var config net.ListenConfig
-		config.SetMultipathTCP(false) // like systemd
+		config.SetMultipathTCP(multipath)
 		for _, address := range []*string{&opts.Listen, &opts.TLSListen, &opts.Sum, &opts.Web, &opts.Admin} {
 			ln, err := config.Listen(t.Context(), "tcp", *address)
 			if err != nil {
