@@ -65,12 +65,15 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts := opts.parts(names)
+	parts, all := opts.parts(names), slices.Clone(names)
 	if len(opts.Only) > 0 {
 		names, ignored = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(opts.Only, name) }), nil
 	}
 	class, err := newClass(opts.Course, parts, names, opts.Version)
 	if err != nil {
+		return nil, err
+	}
+	if err := claim(opts.Results, all); err != nil {
 		return nil, err
 	}
 	class.Ignored = ignored
@@ -138,6 +141,22 @@ func (o *Options) submissions() (names, ignored []string, err error) {
 		return nil, nil, fmt.Errorf("%s has no submissions; make one folder for each", o.Folder)
 	}
 	return names, ignored, nil
+}
+
+// markFile is an empty file in each folder of results.
+const markFile = ".parley-grades"
+
+// claim marks a folder as one of results. It fails if the reports of these students would
+// replace anything in an unmarked folder, which may hold submissions.
+func claim(folder string, students []string) error {
+	has := func(name string) bool {
+		_, err := os.Lstat(filepath.Join(folder, name))
+		return err == nil
+	}
+	if (has(index) || slices.ContainsFunc(students, has)) && !has(markFile) {
+		return fmt.Errorf("the reports would replace other files in %s; choose another folder with --results", folder)
+	}
+	return cmp.Or(os.MkdirAll(folder, 0o755), os.WriteFile(filepath.Join(folder, markFile), nil, 0o644))
 }
 
 // parts returns the parts that count, which are the same for all students. Unless the course names
@@ -250,7 +269,7 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 }
 
 // prepare creates the folder of a job, and removes the files of an earlier run. Other files stay:
-// after a slip of the teacher, the folder may belong to a submission.
+// the teacher may have added some.
 func prepare(work string) error {
 	err := os.MkdirAll(work, 0o755)
 	for _, name := range []string{recordFile, reportFile, pageFile, diskFolder} {
