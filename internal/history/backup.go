@@ -36,6 +36,9 @@ func backup(ctx context.Context, name, to string) (messages int64, err error) {
 	if isPartOf(name, to) || isPartOf(name, to+Old) || hasLog(to) {
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
+	if isForeign(to) {
+		return 0, fmt.Errorf("%s is not an earlier backup: choose another name, or delete that file", to)
+	}
 	return replace(ctx, to, name, func(*os.File) error { return nil })
 }
 
@@ -186,7 +189,8 @@ func (l *Log) BackedUp() int64 { return l.backedUp.Load() }
 func (l *Log) backUp() {
 	removeUnfinished(l.opts.Backup)
 	var pause time.Duration
-	if info, err := os.Lstat(l.opts.Backup); err == nil && info.Mode().IsRegular() && !isPartOf(l.lock.name, l.opts.Backup) {
+	if info, err := os.Lstat(l.opts.Backup); err == nil && info.Mode().IsRegular() &&
+		!isPartOf(l.lock.name, l.opts.Backup) && !isForeign(l.opts.Backup) {
 		pause = l.opts.BackupEvery - max(time.Since(info.ModTime()), 0)
 		l.backedUp.Store(info.ModTime().Unix())
 	}

@@ -225,11 +225,12 @@ func isLocked(err error) bool {
 	return hasCode(err, busy) || errors.Is(err, errLogInUse) || errors.Is(err, errHangs)
 }
 
-// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR and SQLITE_CANTOPEN.
+// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR, SQLITE_CANTOPEN and SQLITE_NOTADB.
 const (
-	busy       = 5
-	ioError    = 10
-	cannotOpen = 14
+	busy        = 5
+	ioError     = 10
+	cannotOpen  = 14
+	notDatabase = 26
 )
 
 // hasCode reports whether err is an error of SQLite with this code. The bits above it say more.

@@ -62,6 +62,15 @@ func Owns(name string) bool {
 	})
 }
 
+// isForeign reports whether a file has contents of another kind than a history, even a damaged one.
+func isForeign(name string) bool {
+	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return false
+	}
+	err := readOnly(name, func(*file) error { return nil })
+	return errors.Is(err, errForeign) || hasCode(err, notDatabase)
+}
+
 // hasLog reports whether SQLite's log of changes is next to a file. Then a program uses the
 // file, or has crashed.
 func hasLog(name string) bool {
