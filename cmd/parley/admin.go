@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/internal/access"
 	"parley/internal/control"
 	"parley/proto"
 )
@@ -77,12 +78,24 @@ func (f *adminFlags) command(use, short, example string, show func(io.Writer, co
 			if err := f.read(name, args); err != nil {
 				return usageError{err}
 			}
+			if to := string(f.forms[0].to); storesBans(to) {
+				return usagef("--json %s would overwrite the bans of a server; name another file", to)
+			}
 			return f.ask(cmd.Context(), show)
 		},
 	}
 	cmd.Flags().StringVar(&f.socket, "control", "", "socket `file` of the server")
 	f.forms.register(cmd.Flags())
 	return cmd
+}
+
+// storesBans reports whether a file is one of parley serve --bans.
+func storesBans(file string) bool {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	_, err := access.OpenBans(file)
+	return err == nil
 }
 
 // read completes the request.

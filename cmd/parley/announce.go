@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -113,8 +114,8 @@ func reachable(addr *net.TCPAddr) string {
 // writeAddrFile writes the addresses for scripts that wait for them. The file appears with
 // its complete contents.
 func writeAddrFile(path string, addrs []server.Addr) error {
-	if old, err := os.Lstat(path); err == nil && !old.Mode().IsRegular() { // root could replace /dev/null
-		return fmt.Errorf("%s is not a regular file; choose another path", path)
+	if old, err := os.Lstat(path); err == nil && !isAddrFile(path, old) {
+		return fmt.Errorf("%s is not a file of addresses; choose another path", path)
 	}
 	tmp, err := os.CreateTemp(filepath.Dir(path), ".parley-addr-*")
 	if err != nil {
@@ -130,4 +131,16 @@ func writeAddrFile(path string, addrs []server.Addr) error {
 		return err
 	}
 	return os.Rename(tmp.Name(), path)
+}
+
+var addrLines = regexp.MustCompile(`^(\S+ \S+:\d+|\s)*$`)
+
+// isAddrFile reports whether a regular file has only addresses. Any other may be the
+// history, a key, or /dev/null.
+func isAddrFile(path string, info os.FileInfo) bool {
+	if !info.Mode().IsRegular() || info.Size() > 1024 {
+		return false
+	}
+	text, err := os.ReadFile(path)
+	return err == nil && addrLines.Match(text)
 }

@@ -54,10 +54,13 @@ verdict, because not all checks could run.`,
 		newCheckList(w), newCheckExplain(w), newCheckKeys(w),
 	)
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, wrong error) error {
-		if cmd.HasSubCommands() {
+		if !cmd.HasSubCommands() {
+			return w.refuseFlags(cmd, wrong)
+		}
+		if w.args[0] == cmd.Name() { // else the wrong flag stands before it
 			wrong = errors.New("name the kind of program before any flag: server, client, sum-server or sum-client")
-			if i := slices.Index(w.args, cmd.Name()); didYouMean(w.args[i+1], kindsOfProgram()) != "" {
-				wrong = knownCommand(cmd, w.args[i+1:])
+			if didYouMean(w.args[1], kindsOfProgram()) != "" {
+				wrong = knownCommand(cmd, w.args[1:])
 			}
 		}
 		f := newCheckFlags()

@@ -74,13 +74,15 @@ func TestFilesWithoutVerdict(t *testing.T) {
 		t.Run(says, func(t *testing.T) {
 			var out, errs bytes.Buffer
 			dir := t.TempDir()
-			files := []string{"--json", "-", "--junit", filepath.Join(dir, "j"), "--gradescope", filepath.Join(dir, "g"), "--html", filepath.Join(dir, "h")}
+			files := []string{
+				"--json", "-", "--junit", filepath.Join(dir, "j.xml"), "--gradescope", filepath.Join(dir, "g.json"), "--html", filepath.Join(dir, "h.html"),
+			}
 			if at := slices.Index(args, "--"); at >= 0 { // it is read even behind a wrong argument
 				args = slices.Insert(slices.Clone(args), at, files...)
 			} else {
 				args = slices.Concat(args, files)
 			}
-			for _, file := range []string{"j", "g", "h"} {
+			for _, file := range []string{"j.xml", "g.json", "h.html"} {
 				if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.Repeat("old ", 1<<12)), 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -91,7 +93,7 @@ func TestFilesWithoutVerdict(t *testing.T) {
 			if !strings.Contains(out.String(), `"verdict": "none"`) {
 				t.Errorf("the JSON does not say that it is no verdict:\n%s", out.String())
 			}
-			for _, file := range []string{"j", "g", "h"} {
+			for _, file := range []string{"j.xml", "g.json", "h.html"} {
 				written, err := os.ReadFile(filepath.Join(dir, file))
 				if err != nil || bytes.Contains(written, []byte("old ")) ||
 					!bytes.Contains(written, []byte("No verdict and no grade")) || !bytes.Contains(written, []byte(says)) {
@@ -106,7 +108,7 @@ func TestFilesWithoutVerdict(t *testing.T) {
 func TestOneFileOfTwo(t *testing.T) {
 	for _, flag := range []string{"--html", "--junit", "--gradescope"} {
 		other := map[string]string{"--html": "--junit", "--junit": "--gradescope", "--gradescope": "--html"}[flag]
-		file := filepath.Join(t.TempDir(), "old")
+		file := filepath.Join(t.TempDir(), "old.json")
 		if err := os.WriteFile(file, []byte("old"), 0o600); err != nil {
 			t.Fatal(err)
 		}

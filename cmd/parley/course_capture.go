@@ -32,7 +32,10 @@ them to FILE, by default chat.pcapng.`,
 		Args: takes(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := cmp.Or(strings.Join(args, ""), "chat.pcapng")
-			file, err := os.Create(name)
+			if _, err := os.Stat(name); err == nil && len(args) == 0 { // it may be the student's own recording
+				return usagef("%s exists already; name the file to write", name)
+			}
+			file, err := destination(name).create(false)
 			if err != nil {
 				return err
 			}

@@ -1,39 +1,16 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/pflag"
 )
-
-// destination is a flag that says where to write something.
-type destination string
-
-const standardOutput = "-"
-
-func (d *destination) Set(text string) error {
-	if text == "" {
-		return errors.New("empty")
-	}
-	*d = destination(text)
-	return nil
-}
-
-func (d *destination) String() string { return string(*d) }
-
-func (*destination) Type() string { return "file|-" }
-
-// create creates or empties the file. Only its owner can read a new private file.
-func (d destination) create(private bool) (*os.File, error) {
-	if private {
-		return os.OpenFile(string(d), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	}
-	return os.Create(string(d))
-}
 
 // form is a format of a command's result R, with the flag that asks for it.
 type form[R any] struct {
@@ -55,10 +32,17 @@ func (all forms[R]) register(flags *pflag.FlagSet) {
 // salvage finds the destinations in a command line that may have a mistake. Parsing may have
 // stopped there, or a flag without a value may have taken the next flag for one.
 func (all forms[R]) salvage(args []string) {
-	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	flags.ParseErrorsAllowlist.UnknownFlags = true
-	all.register(flags)
-	_ = flags.Parse(args) // the command reports mistakes
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		name, value, joined := strings.Cut(args[i], "=")
+		if !joined && i+1 < len(args) {
+			value = args[i+1]
+		}
+		for _, f := range all {
+			if name == "--"+f.flag {
+				_ = f.to.Set(value) // the command reports mistakes
+			}
+		}
+	}
 }
 
 // onStdout reports whether a form takes standard output, so that nothing else may
@@ -79,10 +63,21 @@ func (all forms[R]) begin(preliminary R) error {
 		case f.to == standardOutput:
 			stdout = f.flag
 		case f.to != "" && canReplace(string(f.to)):
-			failures = append(failures, f.save(preliminary))
+			failures = append(failures, f.begin(preliminary))
 		}
 	}
 	return errors.Join(failures...)
+}
+
+// begin saves a preliminary result. If the file is not a report, the form gives it up for good.
+func (f *form[R]) begin(preliminary R) error {
+	var sample bytes.Buffer
+	_ = f.encode(preliminary, &sample) // save reports it
+	if to := f.to; to.isForeign(sample.Bytes()) {
+		f.to = ""
+		return usagef("--%s: %s is not an earlier report; name another file to write, or - for standard output", f.flag, to)
+	}
+	return f.save(preliminary)
 }
 
 // canReplace is false for pipes and devices: what they have been sent stays sent.
@@ -107,19 +102,13 @@ func (all forms[R]) write(result R, stdout io.Writer) error {
 }
 
 func (f *form[R]) save(result R) error {
-	file, err := f.to.create(f.private)
+	file := &lateFile{to: f.to, private: f.private}
+	err := f.encode(result, file)
 	if err == nil {
-		err = errors.Join(f.encode(result, file), file.Close())
+		_, err = file.Write(nil) // an empty result replaces the file too
 	}
-	if err != nil {
+	if err := errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("--%s: %w", f.flag, err)
 	}
 	return nil
-}
-
-// is reports whether d is this existing file, under any name.
-func (d destination) is(file string) bool {
-	ours, err := os.Stat(string(d))
-	other, _ := os.Stat(file) // a missing file is the same as none
-	return err == nil && os.SameFile(ours, other)
 }

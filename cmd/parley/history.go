@@ -50,9 +50,6 @@ func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context,
 	form := forms[messages]{{flag: "json", usage: "write one JSON object per message instead", encode: messages.writeJSON, private: true}}
 	form.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if history.Owns(string(form[0].to)) {
-			return usagef("--json %s would overwrite a history; name another file", form[0].to)
-		}
 		if form[0].to != "" {
 			return form.write(find(cmd.Context(), args), w.out)
 		}

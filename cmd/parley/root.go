@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/internal/grade"
 	"parley/proto"
 )
 
@@ -124,9 +125,25 @@ program has clients, tools, and a checker for other people's programs.`,
 	root.AddCommand(newVersion(w))
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.Flags().Bool("version", false, "print the version")
-	root.SetFlagErrorFunc(flagError)
+	root.SetFlagErrorFunc(w.refuseFlags)
 	completeDefaults(root)
 	return root
+}
+
+// refuseFlags reports wrong flags. They may have kept check or grade from running, whose files
+// must not retain the grade of another program.
+func (w world) refuseFlags(cmd *cobra.Command, wrong error) error {
+	if !cmd.HasParent() { // an unknown flag takes the command's name for its value
+		for _, word := range w.args {
+			if meant, _, _ := cmd.Find([]string{word}); meant != cmd {
+				_ = meant.FlagErrorFunc()(meant, wrong) // its advice would be about its own flags
+				break
+			}
+		}
+	}
+	grades := forms[*grade.Class]{{flag: "gradescope", encode: (*grade.Class).WriteGradescope}}
+	grades.salvage(w.args)
+	return errors.Join(flagError(cmd, wrong), grades.begin(new(grade.Class)))
 }
 
 // completeDefaults makes the commands that cobra adds fail like ours.

@@ -79,6 +79,25 @@ func (f *tapFlags) run(ctx context.Context, w world) error {
 	if f.capture.is(f.read) || f.json.is(f.read) {
 		return usagef("the output would overwrite the capture %s; choose another file", f.read)
 	}
+	if f.read != "" {
+		file, err := os.Open(f.read)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		return f.explain(w, func(watch watchFunc) error { return readCapture(ctx, file, watch) })
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
+	if err != nil {
+		return fmt.Errorf("%w; choose another address with --listen", err)
+	}
+	defer listener.Close()
+	return f.explain(w, func(watch watchFunc) error { return f.serve(ctx, w, listener, watch) })
+}
+
+// explain writes the connections of a source to the outputs. It empties their files, so the
+// source must be open already.
+func (f *tapFlags) explain(w world, source func(watchFunc) error) error {
 	out := w.out
 	switch {
 	case f.capture == standardOutput:
@@ -101,12 +120,7 @@ func (f *tapFlags) run(ctx context.Context, w world) error {
 	if err != nil {
 		return err
 	}
-	if f.read != "" {
-		err = readCapture(ctx, f.read, watch)
-	} else {
-		err = f.serve(ctx, w, watch)
-	}
-	return errors.Join(err, closeCapture())
+	return errors.Join(source(watch), closeCapture())
 }
 
 // watchFunc is [tap.Proxy.Watch].
@@ -136,15 +150,10 @@ func (f *tapFlags) watcher(w world, printer *tap.Printer) (watchFunc, func() err
 	return watch, func() error { return errors.Join(capture.Err(), closeFile()) }, nil
 }
 
-func readCapture(ctx context.Context, name string, watch watchFunc) error {
-	file, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
+func readCapture(ctx context.Context, file *os.File, watch watchFunc) error {
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })() // ends Read
 	number := 0
-	err = pcapng.Read(file, func(at time.Time, route pcapng.Route) pcapng.Conversation {
+	err := pcapng.Read(file, func(at time.Time, route pcapng.Route) pcapng.Conversation {
 		number++
 		return watch(number, at, route)
 	})
@@ -152,16 +161,12 @@ func readCapture(ctx context.Context, name string, watch watchFunc) error {
 		return nil
 	}
 	if err == nil && number == 0 {
-		err = fmt.Errorf("%s has no TCP connection; capture on the interface that the client uses, such as lo", name)
+		err = fmt.Errorf("%s has no TCP connection; capture on the interface that the client uses, such as lo", file.Name())
 	}
 	return err
 }
 
-func (f *tapFlags) serve(ctx context.Context, w world, watch watchFunc) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
-	if err != nil {
-		return fmt.Errorf("%w; choose another address with --listen", err)
-	}
+func (f *tapFlags) serve(ctx context.Context, w world, listener net.Listener, watch watchFunc) error {
 	if f.addrFile != "" {
 		if err := writeAddrFile(f.addrFile, []server.Addr{{Service: "chat", Addr: listener.Addr().(*net.TCPAddr)}}); err != nil {
 			return fmt.Errorf("--addr-file: %w", err)
