@@ -147,13 +147,13 @@ func (o *Options) submissions() (names, ignored []string, err error) {
 const markFile = ".parley-grades"
 
 // claim marks a folder as one of results. It fails if the reports of these students would
-// replace anything in an unmarked folder, which may hold submissions.
+// replace anything in an unmarked folder, which may hold submissions or be one.
 func claim(folder string, students []string) error {
 	has := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(folder, name))
 		return err == nil
 	}
-	if (has(index) || slices.ContainsFunc(students, has)) && !has(markFile) {
+	if (has(index) || has("project.toml") || slices.ContainsFunc(students, has)) && !has(markFile) {
 		return fmt.Errorf("the reports would replace other files in %s; choose another folder with --results", folder)
 	}
 	return cmp.Or(os.MkdirAll(folder, 0o755), os.WriteFile(filepath.Join(folder, markFile), nil, 0o644))
