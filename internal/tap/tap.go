@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/netip"
 	"sync"
-	"syscall"
 	"time"
 
 	"parley/internal/pcapng"
@@ -110,10 +109,10 @@ func pass(w *watcher, from proto.Side, source, target net.Conn) {
 			}
 		}
 		if err != nil {
-			broken := !errors.Is(err, io.EOF)
-			if broken && !errors.Is(err, syscall.ECONNRESET) {
+			if errors.Is(err, net.ErrClosed) {
 				return // the other direction, or the end of the program, has closed it
 			}
+			broken := !errors.Is(err, io.EOF)
 			w.end(from, broken)
 			if half, ok := target.(interface{ CloseWrite() error }); ok && !broken {
 				_ = half.CloseWrite() // if it fails, the connection is closed already

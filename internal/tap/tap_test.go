@@ -140,6 +140,32 @@ func TestPassesResets(t *testing.T) {
 	seen.wait(t, "client \"x\"\nclient ends true\n")
 }
 
+// A read times out if the kernel's probes find that the peer has vanished.
+func TestPassesTimeouts(t *testing.T) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := net.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	vanished, _ := net.Pipe()
+	proxy := tap.Proxy{
+		Listener: ln,
+		Dial:     func(context.Context) (net.Conn, error) { return vanished, vanished.SetReadDeadline(time.Now()) },
+		Watch:    func(int, time.Time, pcapng.Route) pcapng.Conversation { return new(notes) },
+	}
+	var running sync.WaitGroup
+	running.Go(func() { _ = proxy.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	_ = client.SetReadDeadline(time.Now().Add(30 * time.Second))
+	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the other side got %v", err)
+	}
+}
+
 // A tap whose server is the tap itself would connect until nothing is left.
 func TestOwnAddress(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
