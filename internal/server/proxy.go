@@ -58,19 +58,19 @@ type proxied struct {
 func (p proxied) Read(b []byte) (int, error) { return p.in.Read(b) }
 func (p proxied) RemoteAddr() net.Addr       { return p.client }
 
-// welcome starts the goroutine of a connection that the loop does not poll.
+// welcome takes a connection that the loop does not poll, after its PROXY header if it owes one.
 func (svc *service) welcome(nc *net.TCPConn) {
 	s := svc.server
 	if !s.proxies.TCP.Contains(remoteOf(nc).Addr()) {
-		s.running.Go(func() { svc.take(nc) })
+		svc.take(nc)
 		return
 	}
 	s.headers <- struct{}{}
 	s.running.Go(func() {
-		p, ok := svc.readHeader(nc)
-		if <-s.headers; ok {
+		if p, ok := svc.readHeader(nc); ok {
 			svc.take(p)
 		}
+		<-s.headers
 	})
 }
 

@@ -141,15 +141,21 @@ func (p *pauses) after(err error) (pause time.Duration) {
 	return pause
 }
 
-// take serves a connection that the loop does not poll, until it ends.
+// take leads a connection that the loop does not poll through the gate. Only then does it start a
+// goroutine, or a burst of connections could take all descriptors before their goroutines run.
 func (svc *service) take(nc net.Conn) {
-	s, remote := svc.server, remoteOf(nc)
-	at := s.gate.enter(remote.Addr(), true)
+	at := svc.server.gate.enter(remoteOf(nc).Addr(), true)
 	if !at.taken {
 		svc.turnAway(nc, at, svc.phrase(at.refusal()))
 		return
 	}
-	nc = svc.server.withTail(svc.patient(nc), at)
+	svc.server.running.Go(func() { svc.host(nc, at) })
+}
+
+// host serves a connection that has a place, until it ends.
+func (svc *service) host(nc net.Conn, at place) {
+	s, remote := svc.server, remoteOf(nc)
+	nc = s.withTail(svc.patient(nc), at)
 	if svc.secure != nil {
 		secure := tls.Server(nc, svc.secure)
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)
