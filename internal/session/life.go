@@ -154,7 +154,7 @@ func (l *Life) alone() (inbox, waiting int) {
 		return 0, 0
 	}
 	waiting = l.out.held + l.lines.Held()
-	if l.state == Full {
+	if l.state == Full || l.state == Asking && len(l.lines.Rest()) > 0 {
 		waiting += l.limits.Transport
 	}
 	return l.aside, waiting

@@ -319,6 +319,10 @@ func TestTransportCounts(t *testing.T) {
 	if m.Held() >= r.opts.Transport {
 		t.Errorf("nothing waits, and %d bytes are held", m.Held())
 	}
+	r.later(session.Page)
+	if p.send("history\nhelp\n"); m.Held() < r.opts.Transport {
+		t.Errorf("a line waits behind a query, and only %d bytes are held", m.Held())
+	}
 }
 
 // A peer that does not read sends long messages between the short ones of another. The short ones
