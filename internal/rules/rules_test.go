@@ -42,7 +42,7 @@ func TestTexts(t *testing.T) {
 		"P-52": `^The server checks .* order: The sender is .* before .msgok 1.\.$`,
 		"P-51": `\(the course's old server R21 writes`,
 		"P-71": `the course's old servers stop for everybody`,
-		"X-11": "longer than P-11 says\\.$",
+		"X-11": "never in `history` or `search`\\.$",
 	} {
 		if rule, _ := book.Rule(id); !regexp.MustCompile(want).MatchString(rule.Text) {
 			t.Errorf("%s is %q, want %s", id, rule.Text, want)
