@@ -13,7 +13,7 @@ import (
 // TestLongHistory scrolls up to the first of 3,000 messages. The visible messages do not
 // move when older or new ones arrive.
 func TestLongHistory(t *testing.T) {
-	const total = 3000
+	const total, drawn = 3000, 1000
 	s := serve(t, "--spam-rate", "0")
 	c := s.dial()
 	c.request(strings.Join(count("msg line", total), "\n")+"\nhelp", "supported")
@@ -28,9 +28,10 @@ func TestLongHistory(t *testing.T) {
 		const jumps = [];
 		while (all()[0].textContent !== "line 0") {
 			log.scrollTop = 1;
-			const n = all().length, seen = all()[0].textContent, was = all()[0].getBoundingClientRect().top;
-			while (all().length === n) await frame();
-			if (all().length !== n + 100) jumps.push("after " + n + " there were " + all().length);
+			const seen = all()[0].textContent, was = all()[0].getBoundingClientRect().top;
+			while (all()[0].textContent === seen) await frame();
+			const first = seen.split(" ")[1] - 100;
+			if (all().some((e, i) => e.textContent !== "line " + (first + i))) jumps.push("wrong messages around " + seen);
 			const is = all().find((e) => e.textContent === seen).getBoundingClientRect().top;
 			if (Math.abs(is - was) > 2) jumps.push(seen + " from " + was + " to " + is);
 		}
@@ -40,7 +41,7 @@ func TestLongHistory(t *testing.T) {
 	if len(jumps) > 0 {
 		t.Errorf("visible messages moved: %q", jumps)
 	}
-	if got := tb.numbered("line"); !slices.Equal(got, count("line", total)) {
+	if got := tb.numbered("line"); !slices.Equal(got, count("line", drawn)) {
 		t.Errorf("the log has %d messages, or not in order", len(got))
 	}
 

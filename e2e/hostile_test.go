@@ -215,6 +215,34 @@ func TestManyLongTexts(t *testing.T) {
 	tb.wait(fmt.Sprintf(`%s[0] === %s && document.querySelector("#log a").href === %[2]s`, texts, quote(link)))
 }
 
+// TestManyMessages reads a long conversation in both directions. The page draws only a part of
+// it, and the visible messages do not move when that part changes.
+func TestManyMessages(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	c := s.user("eve")
+	for i := range 1600 {
+		c.request(fmt.Sprint("privmsg alice ", i), "msgok")
+	}
+	tb.wait(`document.title === "(1600) parley"`)
+	tb.click("#conversations-list li:last-child .row")
+	tb.waitText("0") // the first new message
+	for _, text := range []string{"900", "1350", "1500", "600", "100", "0"} {
+		if n := get[int](tb, texts+`.length`); n != 1000 {
+			t.Fatalf("%d messages are drawn, want 1000", n)
+		}
+		was := get[string](tb, fmt.Sprintf(`document.querySelectorAll("#log .text")[%s.indexOf(%q)].parentElement.scrollIntoView(), %s`, texts, text, firstVisible))
+		tb.do(twoFrames)
+		if is := get[string](tb, firstVisible); is[:len(text)] != was[:len(text)] {
+			t.Errorf("the first visible message is %q, and was %q", is, was)
+		}
+	}
+	if !get[bool](tb, `document.querySelector("#latest").click(), `+texts+`.at(-1) === "1599" && `+following) {
+		t.Error("the log does not show its end at once")
+	}
+}
+
 // TestManyConversations starts 1,500 private conversations, as a stranger could. The browser
 // must not lay all of them out again for each typed letter.
 func TestManyConversations(t *testing.T) {

@@ -28,6 +28,11 @@ const minFolded = 100;
 /** Older messages load when the user is this near to the top, in pixels. */
 const nearTop = 600;
 
+/** The log has elements for this many messages, because each one slows down every frame. */
+const maxDrawn = 1000;
+/** It draws another part of the conversation when the user is within this many messages of an edge. */
+const nearEdge = 150;
+
 export class LogView {
   /** @type {Map<Message, { element: HTMLElement, classes: string }>} */
   #drawn = new Map();
@@ -35,6 +40,8 @@ export class LogView {
   #conversation = null;
   /** Our name when the log was last drawn. */
   #me = "";
+  /** The first new message when the log was last drawn. @type {Message | null} */
+  #firstNew = null;
   /** The first visible message and its position, unless the user is at the end. @type {{ message: Message, top: number } | null} */
   #position = null;
   #box = byId("log");
@@ -89,14 +96,15 @@ export class LogView {
     this.#scroll.following = true;
     this.#position = null;
     this.#follow();
+    this.draw(); // after the next truncation, the log would stop at a first new message that it has never drawn
   }
 
   /**
    * Follows the end after a change of heights. If the first new message would then be
    * above the visible part, scrolls to it instead.
-   * @param {Message | null} firstNew
+   * @param {Message} [firstNew]
    */
-  #follow(firstNew = null) {
+  #follow(firstNew) {
     const box = this.#box;
     this.#scroll.follow();
     const top = firstNew && this.#scroll.following ? this.#drawn.get(firstNew)?.element.offsetTop : undefined;
@@ -127,11 +135,29 @@ export class LogView {
     this.#savePosition();
     this.#updateSeen();
     this.#drawLatest();
-    this.#loadOlder();
+    this.#loadMore();
   }
 
-  #loadOlder() {
-    if (this.#box.clientHeight > 0 && this.#box.scrollTop < nearTop && this.#conversation?.complete === false) this.#session.loadOlder();
+  /** Asks for the messages that the user will see next: for a frame that draws them, or for history. */
+  #loadMore() {
+    const c = this.#conversation;
+    if (!c || this.#box.clientHeight === 0) return;
+    const [first] = this.#drawn.keys();
+    if (c.messages[this.#start(c, this.#position?.message)] !== first) this.#chat.onchange();
+    else if (this.#box.scrollTop < nearTop && !c.complete) this.#session.loadOlder();
+  }
+
+  /**
+   * Returns the index of the first message to draw. It changes seldom, because the scroll bar jumps then.
+   * @param {Conversation} c
+   * @param {Message} [shown] the message that the user must see, instead of the end
+   */
+  #start({ messages }, shown) {
+    const [first] = this.#drawn.keys();
+    const at = shown && messages.includes(shown) ? messages.indexOf(shown) : messages.length;
+    let start = messages.indexOf(first);
+    if (at < start + nearEdge || at > start + maxDrawn - nearEdge) start = at - maxDrawn / 2;
+    return Math.max(0, Math.min(start, messages.length - maxDrawn));
   }
 
   draw() {
@@ -143,32 +169,36 @@ export class LogView {
       this.#box.replaceChildren();
       this.#conversation = c;
       this.#scroll.following = true;
-      this.#position = null;
+      this.#position = this.#firstNew = null;
     }
-    const before = this.#drawn.size;
+    const before = this.#drawn;
     // After a truncation, the first new message is one that has long been in the log.
-    const appears = c.firstNew && !this.#drawn.has(c.firstNew);
-    const elements = this.#elements(c);
+    const firstNew = c.firstNew && c.firstNew !== this.#firstNew && !before.has(c.firstNew) ? c.firstNew : undefined;
+    this.#firstNew = c.firstNew;
+    const elements = this.#elements(c, this.#start(c, this.#position?.message ?? firstNew));
     // A screen reader announces new messages, but not a whole history.
-    this.#box.ariaBusy = String(switched || elements.length - before > maxAnnounced);
+    this.#box.ariaBusy = String(switched || [...this.#drawn.keys()].filter((m) => !before.has(m)).length > maxAnnounced);
     arrange(this.#box, elements);
     this.#restorePosition();
-    this.#follow(appears ? c.firstNew : null);
+    this.#follow(firstNew);
     this.#drawEmpty(c);
-    this.#loadOlder();
+    this.#loadMore();
   }
 
-  /** @param {Conversation} c */
-  #elements(c) {
+  /**
+   * @param {Conversation} c
+   * @param {number} start
+   */
+  #elements(c, start) {
+    const messages = c.messages.slice(start, start + maxDrawn);
     const drawn = new Map();
     const me = this.#chat.me.name;
     const renamed = me !== this.#me;
     this.#me = me;
-    const long = c.messages.filter((m) => m.text.length > minFolded && !this.#drawn.has(m));
+    const long = messages.filter((m) => m.text.length > minFolded && !this.#drawn.has(m));
     const visible = Math.max(minFolded, Math.min(folded, foldedTogether / long.length));
-    /** @type {Message | null} */
-    let before = null;
-    for (const m of c.messages) {
+    let before = c.messages[start - 1] ?? null;
+    for (const m of messages) {
       let known = this.#drawn.get(m);
       // A search for our name in all texts would take too long for one frame.
       const mentioned = renamed ? undefined : known?.classes.endsWith("mention");

@@ -343,6 +343,7 @@ test("private conversations are limited, and those with our messages stay", asyn
     assert.ok(size() < most);
   }
   assert.ok(chat.conversations.size > 1000 && texts("bob").length > 9);
+  assert.ok(chat.conversation("bob").messages[0].gap);
 });
 
 test("the page shows the server's reason for a refusal, and seldom tries again (P-91)", async () => {
