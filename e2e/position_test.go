@@ -215,13 +215,25 @@ func TestWiderAndLower(t *testing.T) {
 }
 
 // TestRoundedEnd moves the log up by a pixel, as Chromium does if the user scrolls down at the end.
+// More such steps are a slow scroll, even if a message arrives after each.
 func TestRoundedEnd(t *testing.T) {
-	tb := serve(t, "--spam-rate", "0").reader()
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.reader(), s.dial()
 	tb.click("#latest")
-	tb.run(`document.querySelector("#log").scrollTop -= 1`)
-	tb.do(twoFrames)
-	if !get[bool](tb, following) {
+	step := func(i int) {
+		tb.run(`document.querySelector("#log").scrollTop -= 1`)
+		tb.do(twoFrames)
+		c.lines(i, i+1)
+		tb.waitText(fmt.Sprint("line ", i))
+	}
+	if step(100); !get[bool](tb, following) {
 		t.Error("the log no longer follows")
+	}
+	for i := range 5 {
+		step(101 + i)
+	}
+	if get[bool](tb, following) {
+		t.Error("new messages undo a slow scroll")
 	}
 }
 

@@ -19,6 +19,8 @@ export class Scroll {
   #listener;
   /** The position and sizes of the box when we last read them. */
   #last = { top: 0, height: 0, content: 0 };
+  /** The distance from the end at which the box follows, so that the small steps of a slow scroll add up. */
+  #distance = 0;
 
   /**
    * @param {HTMLElement} box
@@ -50,12 +52,16 @@ export class Scroll {
   accept() {
     const up = this.#box.scrollTop < this.#last.top;
     this.following = this.#below() < (up ? rounding : nearEnd);
+    this.#distance = up && this.following ? this.#below() : 0;
     this.#remember();
   }
 
   /** After a change of the layout: scrolls to the end if the user was there. */
   follow() {
-    if (this.following) this.#box.scrollTop = this.#box.scrollHeight;
+    if (this.following) {
+      this.#box.scrollTop = this.#box.scrollHeight;
+      this.#box.scrollTop -= this.#distance;
+    }
     this.#remember();
   }
 
