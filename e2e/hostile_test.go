@@ -60,7 +60,7 @@ func TestHostileTexts(t *testing.T) {
 }
 
 // TestOrderOfLetters reverses texts without an override. Users must see what they copy, and the
-// host to which a link leads.
+// host to which a link leads. Hebrew and Arabic texts need their marks of direction for that.
 func TestOrderOfLetters(t *testing.T) {
 	s := serve(t)
 	c := s.dial()
@@ -69,6 +69,10 @@ func TestOrderOfLetters(t *testing.T) {
 		"run \u2067X\u200fY\u2069",
 		"\u200fX\u061cY",
 		"\u05d0 http://X.example/\u05f3/https://Y.example",
+		"\u05d0 " + strings.Repeat("\u2067", 63) + "http://X.example/\u05f3/https://Y.example",
+		"\u05d0 X\u200b\u200fY",
+		"\u200fY \u05d0 X",
+		"\u0628 \u2066X \u0628 Y\u2069",
 	} {
 		c.send("msg " + text)
 		tb.wait(fmt.Sprintf(`%s.length === %d`, texts, i+1))

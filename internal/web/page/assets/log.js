@@ -2,7 +2,7 @@
 // on the message and on the one before it. While the user reads, the position stays.
 import { arrange, button, byId, el, face, write } from "./dom.js";
 import { Scroll } from "./scroll.js";
-import { chunks, clock, day, fullTime, hue, mentions, pieces, plain, sameDay } from "./text.js";
+import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 /** @typedef {import("./chat.js").Conversation} Conversation */
@@ -364,7 +364,7 @@ export const sender = (name, ...more) => el("div", "sender", el("bdi", `name hue
 export function messageText(text, visible = folded, expanded = () => {}) {
   const e = el("p", "text");
   e.dir = "auto";
-  const all = plain(text);
+  const all = ordered(text);
   e.append(...parts(all, visible));
   if (e.textContent !== all) {
     const more = button("small", "Show all", () => {

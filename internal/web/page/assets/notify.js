@@ -1,7 +1,7 @@
 // Notifications of private messages, and of messages that contain our name.
 import { byId } from "./dom.js";
 import { local } from "./store.js";
-import { mentions, plain } from "./text.js";
+import { mentions, ordered } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 /** @typedef {import("./chat.js").Conversation} Conversation */
@@ -85,7 +85,7 @@ export class Notifier {
    * @param {Message} m
    */
   #show(c, m) {
-    const body = plain(m.text).slice(0, 200).toWellFormed();
+    const body = ordered(m.text).slice(0, 200).toWellFormed();
     const options = { body, tag: `parley ${this.#chat.me.name} ${c.name}`, renotify: true };
     try {
       const shown = new Notification(m.from, options);

@@ -1,6 +1,7 @@
 // Functions for texts: links, times, names and control characters.
 
-const url = /https?:\/\/[^\s<>"'`]+/giu;
+// Characters that change the text direction could make a link look like another one.
+const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}]+/giu;
 
 /** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;
@@ -85,6 +86,23 @@ export const harmless = (text) => text.replace(controls, "?");
  * @param {string} text
  */
 export const plain = (text) => text.replace(directions, "");
+
+const rightToLeft = /(?=[\p{L}\p{N}])[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]/u;
+const splitWord = /\w\p{Default_Ignorable_Code_Point}+\w/u;
+
+/** Within more than 60 nested changes of direction, browsers ignore the direction of a link. */
+const maxDirections = 50;
+
+/**
+ * Removes changes of the text direction, unless a text needs them. Between Hebrew or Arabic
+ * words, a phone number or "C++" would appear in the wrong order without them.
+ * @param {string} text
+ */
+export function ordered(text) {
+  const without = plain(text);
+  const marks = text.length - without.length;
+  return marks > 0 && marks <= maxDirections && rightToLeft.test(text) && !splitWord.test(text) ? text : without;
+}
 
 /**
  * Replaces invisible characters, and those that change the text direction, with their codes.

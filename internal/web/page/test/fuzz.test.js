@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { findCompletion, next } from "../assets/compose.js";
 import { messageClasses } from "../assets/log.js";
 import { clean, explain, maxLine, parse } from "../assets/protocol.js";
-import { chunks, harmless, hue, mentions, pieces, plain, spelled } from "../assets/text.js";
+import { chunks, harmless, hue, mentions, ordered, pieces, plain, spelled } from "../assets/text.js";
 
 /** Milliseconds of CPU time for one function and one text. Other programs do not count. */
 const limit = 50;
@@ -73,6 +73,7 @@ const functions = {
   hue: (text) => assert.ok(hue(text) < 12),
   harmless: (text) => assert.doesNotMatch(harmless(text), /[^\P{Cc}\t]|\p{Zl}|\p{Zp}/u),
   plain: (text) => assert.doesNotMatch(plain(text), /[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/),
+  ordered: (text) => assert.equal(plain(ordered(`\u200f\u05d0${text}`)), `\u05d0${plain(text)}`),
   spelled: (text) => assert.equal(harmless(plain(spelled(text))), spelled(text)),
   clean: (text) => assert.equal(clean(clean(text)), clean(text)),
   complete: (text) => {

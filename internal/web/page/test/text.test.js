@@ -23,6 +23,7 @@ test("only http and https become links", () => {
     assert.deepEqual(links(text), [], text);
   }
   assert.deepEqual(links('<a href="https://a.example/">'), ["https://a.example/"]);
+  assert.deepEqual(links("\u2066https://a.example/\u2069"), ["https://a.example/"]);
 });
 
 test("only a limited number of visible addresses is parsed", (t) => {
