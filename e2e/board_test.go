@@ -1,6 +1,10 @@
 package e2e
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -55,6 +59,19 @@ func TestBoard(t *testing.T) {
 		tb.wait(`document.body.innerText.includes("maja")`)
 		tb.inspect("board-names-" + name)
 	}
+}
+
+// A proxy may offer the board under a path, like the chat.
+func TestBoardUnderPath(t *testing.T) {
+	board, err := url.Parse(serve(t, "--board", ":0").board())
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httptest.NewServer(http.StripPrefix("/board", httputil.NewSingleHostReverseProxy(board.JoinPath(".."))))
+	t.Cleanup(proxy.Close)
+	tb := blank(t, 1280, 800)
+	tb.do(chromedp.Navigate(proxy.URL + "/board" + board.Path))
+	tb.wait(`document.querySelector("#status").textContent === "0 connected"`)
 }
 
 // A program that connects again and again does not hide the others. After a restart, the board
