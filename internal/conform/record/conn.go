@@ -19,6 +19,10 @@ const (
 	maxUnread = 1 << 20
 )
 
+// maxLines limits the lines that wait in one connection. Each takes time even if it is empty, and
+// no deadline ends that work.
+const maxLines = 1 << 18
+
 // Conn is a connection that records every byte. One goroutine may use it; another may
 // be in [Conn.Receive].
 type Conn struct {
@@ -32,6 +36,7 @@ type Conn struct {
 	mu       sync.Mutex // guards all below
 	changed  chan struct{}
 	unread   []byte
+	lines    int   // the complete lines in unread
 	partial  int   // the first bytes of unread that have no line end
 	end      error // why nothing more will arrive; nil while something may
 	dropped  bool  // the other side ended the connection first
@@ -56,7 +61,9 @@ func (c *Conn) Receive() {
 		}
 		c.mu.Lock()
 		c.unread = append(c.unread, buf[:n]...)
-		if total := c.log.Unread.Add(int64(n)); err == nil && total > maxTotal && len(c.unread) > maxUnread {
+		c.lines += bytes.Count(buf[:n], []byte{c.Delimiter})
+		total := c.log.Unread.Add(int64(n))
+		if err == nil && (c.lines > maxLines || total > maxTotal && len(c.unread) > maxUnread) {
 			err = errors.New("too much data arrived at once")
 		}
 		c.end = err
@@ -127,6 +134,7 @@ func (c *Conn) take() (line string, ok bool, end error) {
 	length += c.partial
 	line = string(c.unread[:length])
 	c.unread, c.partial = c.unread[length+1:], 0
+	c.lines--
 	c.log.Unread.Add(-int64(length + 1))
 	return line, true, nil
 }
@@ -189,7 +197,7 @@ func (c *Conn) Discard() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.log.Unread.Add(-int64(len(c.unread)))
-	c.unread, c.partial = nil, 0
+	c.unread, c.lines, c.partial = nil, 0, 0
 }
 
 // Close closes both sides.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -34,5 +35,20 @@ func TestPendingAtDeadline(t *testing.T) {
 	}
 	if line, err := conn.Next(t.Context()); line != "half" || err != nil {
 		t.Errorf("%q, %v", line, err)
+	}
+}
+
+// A flood of empty lines ends the connection long before their bytes would.
+func TestFloodOfEmptyLines(t *testing.T) {
+	here, there := net.Pipe()
+	defer here.Close()
+	go func() {
+		defer there.Close()
+		io.WriteString(there, strings.Repeat("\n", 1<<20))
+	}()
+	log := &record.Log{Began: time.Now(), Unread: new(atomic.Int64)}
+	record.New("alice", here, log).Receive()
+	if lines := log.Unread.Load(); lines == 1<<20 {
+		t.Errorf("all %d lines wait", lines)
 	}
 }
