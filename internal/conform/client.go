@@ -21,7 +21,8 @@ type ClientT struct {
 	run *run
 	rig *rig.Rig // nil until the program is started
 
-	connected bool // the program has connected since its last start
+	connected bool   // the program has connected since its last start
+	promptEnd string // the last bytes of its screen before the first key, such as ": "
 }
 
 // StartTime is how long a program may take until it shows something or connects.
@@ -139,6 +140,9 @@ func (t *ClientT) ChooseWhile(meanwhile func(), action string, args ...string) {
 	for i := strings.Count(keys, "\n"); i > 0; i-- {
 		line, rest, _ := strings.Cut(keys, "\n")
 		t.awaitPrompt()
+		if screen := t.Screen(); t.rig.Last == "" {
+			t.promptEnd = screen[max(0, len(screen)-2):]
+		}
 		if i == 1 {
 			meanwhile()
 		}
@@ -153,6 +157,9 @@ const (
 	reaction = 500 * time.Millisecond
 	// pause is how long the program must then show nothing: it waits for input.
 	pause = 25 * time.Millisecond
+	// hesitation is how long to wait for a prompt. The program may sleep before it, or may not
+	// show it again.
+	hesitation = 1500 * time.Millisecond
 )
 
 // awaitPrompt waits until the program has reacted to the last action and seems to wait
@@ -246,7 +253,7 @@ func (t *ClientT) failIfEndless(endless bool) {
 }
 
 // Settled waits until the program has shown something after the first from bytes of its
-// screen, and then nothing more for [Silence]. It returns the new part.
+// screen, then a prompt, and then nothing more for [Silence]. It returns the new part.
 func (t *ClientT) Settled(from int) string {
 	within := t.opts.Timeout
 	if t.Screen() == "" {
@@ -254,6 +261,10 @@ func (t *ClientT) Settled(from int) string {
 	}
 	t.Await(within, func() bool { return len(t.Screen()) > from })
 	t.awaitQuiet(Silence)
+	if prompts := func() bool { return strings.HasSuffix(t.Screen(), t.promptEnd) }; !prompts() {
+		t.Await(hesitation, prompts)
+		t.awaitQuiet(Silence)
+	}
 	return t.Screen()[from:]
 }
 

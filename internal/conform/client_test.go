@@ -257,3 +257,25 @@ func TestPollsWithoutAPause(t *testing.T) {
 		t.Error(result.Message)
 	}
 }
+
+// A program that pauses in the middle of its output has not settled before its menu is back.
+func TestPauseInOutput(t *testing.T) {
+	result := runClient(t, scripted(func(p *scriptedProgram) {
+		menu(p, map[string]func() bool{"greet": func() bool {
+			p.show("wait\r\n")
+			<-time.After(3 * conform.Silence)
+			p.show("hello\r\n")
+			return true
+		}})
+	}), func(t *conform.ClientT) {
+		t.StartProgram()
+		from := len(t.Settled(0))
+		t.Choose("greet")
+		if shown := t.Settled(from); !strings.Contains(shown, "hello") {
+			t.Fail(conform.NotShown, "hello", "%q", shown)
+		}
+	})
+	if result.Status != conform.Passed {
+		t.Error(result.Message)
+	}
+}
