@@ -312,11 +312,13 @@ func afterLeaving(t *conform.ServerT) time.Duration {
 	return time.Second
 }
 
-// again yields until this much time has passed, with a pause after each round.
+// again yields until this much time has passed, with a pause after each round. The last round
+// begins when the time is over, because a server may use all of it.
 func again(t *conform.ServerT, within time.Duration) func(yield func() bool) {
 	return func(yield func() bool) {
-		for end := t.Clock() + within; t.Clock() <= end && yield(); {
-			t.Pause(poll)
+		end := t.Clock() + within
+		for began := t.Clock(); yield() && began < end; began = t.Clock() {
+			t.Let(min(poll, end-t.Clock()))
 		}
 	}
 }

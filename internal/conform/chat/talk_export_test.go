@@ -21,3 +21,6 @@ func Commanded() []*conform.Check {
 
 // WhyMerged is for tests of causes.
 var WhyMerged = whyMerged
+
+// Again is for tests of deadlines.
+var Again = again
