@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -62,7 +63,7 @@ func (g Greeting) Habit() Habit {
 		says = append(says, fmt.Sprintf("the prompt %s before a line", Quote(g.prompt)))
 		h.Read = func(line string) string { return strings.TrimPrefix(line, g.prompt) }
 	}
-	h.Says = strings.Join(says, ", and ")
+	h.Says = cmp.Or(strings.Join(says, ", and "), "a greeting that looks like a message")
 	return h
 }
 

@@ -363,6 +363,9 @@ func TestMistakesInWords(t *testing.T) {
 				if r.Check.ID == test.check && (r.Kind != test.kind || !strings.Contains(r.Cause, test.says)) {
 					t.Errorf("%s, %s: %s: %s\nexpected %s\ncause: %s", r.Status, r.Kind, r.Check.ID, r.Message, r.Expected, r.Cause)
 				}
+				if r.Habit != nil && r.Habit.Says == "" {
+					t.Errorf("%s does not say what the others overlook", r.Check.ID)
+				}
 				if r.Status == conform.Failed {
 					failed++
 					t.Logf("%s, %s: %s\nexpected %s\ncause: %s", r.Check.ID, r.Kind, r.Message, r.Expected, r.Cause)
