@@ -288,5 +288,8 @@ func lineTooLong(t *conform.ServerT) {
 	alice.ExpectLine("cmderr line too long")
 	t.Note("The server must skip the rest of the line.")
 	alice.SendParts("help", strings.Repeat("x", 2*limit)+"\n")
+	t.Note("This line is one byte too long as well: æ has two bytes, and the CR counts.")
+	alice.Send("msg æ" + longText(t, limit-len("msg æ")) + "\r")
+	alice.ExpectLine("cmderr line too long")
 	quiet(t, alice, bob)
 }

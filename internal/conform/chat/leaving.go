@@ -154,10 +154,17 @@ func browserRefused(t *conform.ServerT) {
 	secure.SendTogether("\x16\x03\x01\x02\x00\x01", "msg "+t.Text("forged"))
 	secure.ExpectLine(notSupported)
 	secure.Ended()
+	secure = t.Dial("safari")
+	t.Note("It may also contain no LF at all. Its first two bytes are enough.")
+	secure.SendParts("\x16\x03")
+	secure.ExpectLine(notSupported)
+	secure.Ended()
 	hearsNothing(t, bob, "it runs commands that a web page sends through a visitor's browser")
 	t.Note("Only the first line of a connection can be a browser's request.")
-	bob.Send("GET / HTTP/1.1")
-	bob.ExpectLine(notSupported)
+	for _, line := range []string{"GET / HTTP/1.1", "\x16\x03dance"} {
+		bob.Send(line)
+		bob.ExpectLine(notSupported)
+	}
 	bob.Quiet()
 }
 

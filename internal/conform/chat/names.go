@@ -77,7 +77,7 @@ var names = []*conform.Check{
 	},
 	{
 		ID: "name-length", Rule: proto.P21, Also: []proto.Rule{proto.P23}, Step: loginFrom, Points: 1,
-		Title:      "A name has at most 32 characters",
+		Title:      "A name has 1 to 32 characters",
 		Hint:       "Allow 32, and refuse 33 with `" + badFormat + "`.",
 		Needs:      []string{"login"},
 		TestServer: nameLength,
@@ -269,6 +269,8 @@ func nameLength(t *conform.ServerT) {
 			}
 			return ""
 		}))
+		alice.Send("login Q") // no name of this length is unique to the check
+		alice.Expect(conform.Matching("loginok|"+inUse, conform.Quote("loginok\n")+", unless the name is taken"))
 		return
 	}
 	either := conform.Matching("loginok|loginerr .*", conform.Quote("loginok\n")+" or a line that begins with "+conform.Quote("loginerr"))

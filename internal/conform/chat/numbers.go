@@ -169,16 +169,19 @@ func spamSecond(t *conform.ServerT) {
 	alice.PassOver(isMessage)
 	t.Note("Alice publishes ten messages at once, and ten more when the last of them is a second old.")
 	for range 2 {
-		tenThings(t, alice)
+		letsAll(t, alice, rate)
 		t.Pause(time.Second + conform.Gap)
 	}
-	t.Note("Bob publishes ten messages at once, and another one before the first is a second old.")
-	for attempt := range 3 {
+	t.Note("Bob publishes one message, and nine later. When only the first is a second old, he may publish one more, but not two.")
+	for attempt, ms := range []time.Duration{950, 900, 800, 700} { // a busy machine needs a wider margin
 		bob := t.Connect(fmt.Sprintf("bob%d", attempt+1))
 		bob.PassOver(isMessage)
+		lets(t, bob, "early")
+		t.Pause(time.Second - ms*time.Millisecond + conform.Silence)
 		began := time.Now()
-		tenThings(t, bob)
-		t.Pause(800*time.Millisecond - time.Since(began))
+		letsAll(t, bob, rate-1)
+		t.Pause(ms*time.Millisecond - time.Since(began))
+		lets(t, bob, "ten")
 		bob.Send("msg " + t.Text("eleven"))
 		line := answer(t, bob)
 		switch {
@@ -191,10 +194,10 @@ func spamSecond(t *conform.ServerT) {
 	}
 }
 
-// tenThings publishes ten messages from p at once. The server must accept them.
-func tenThings(t *conform.ServerT, p *conform.Peer) {
+// letsAll publishes n messages from p at once. The server must accept them.
+func letsAll(t *conform.ServerT, p *conform.Peer, n int) {
 	var lines []string
-	for i := range rate {
+	for i := range n {
 		lines = append(lines, "msg "+t.Text(fmt.Sprintf("%s %d", p.Who, i+1)))
 	}
 	p.SendTogether(lines...)

@@ -271,7 +271,7 @@ func spamBlockNotProlonged(t *conform.ServerT) {
 // checks the remaining seconds. It ignores an answer that may have come after the block,
 // because the machine may be busy.
 func refusedToTheEnd(t *conform.ServerT, p block) {
-	for _, percent := range []time.Duration{80, 90, 95} {
+	for _, percent := range []time.Duration{77, 80, 90, 95} {
 		t.Pause(t.SpamBlock()*percent/100 - time.Since(p.known))
 		sent := time.Now()
 		p.Send("msg " + t.Text(fmt.Sprintf("after %d %% of the block", percent)))

@@ -66,9 +66,11 @@ var text = []*conform.Check{
 				{"a\x00b\x07c\x08d\x7fe", "a?b?c?d?e"},
 				{"one\ttwo", "one\ttwo"},
 				{"a\u0080b\u0085c\u009fd", "a?b?c?d"},
+				{"a\vb\fc\x1cd\x1de\x1ef\x1fg", "a?b?c?d?e?f?g"}, // Python ends lines at most of these
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
+			replacedInPrivate(t, peers, "\x1b")
 		},
 	},
 	{
@@ -86,6 +88,7 @@ var text = []*conform.Check{
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
+			replacedInPrivate(t, peers, "\u2028")
 		},
 	},
 	{
@@ -112,6 +115,24 @@ func allArrive(t *conform.ServerT, texts ...string) {
 		arrives(t, peers[0], peers[1], t.Text(text), t.Text(text))
 	}
 	quiet(t, peers[1])
+}
+
+// replacedInPrivate fails the check if a private message forwards a harmful character. Other checks
+// judge the logins, and whether the message arrives.
+func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string) {
+	if t.Step() < privateFrom {
+		return
+	}
+	for _, p := range peers {
+		p.Ignore()
+		p.TrySend("login " + p.Name + "\n")
+		p.Line(t.Timeout())
+	}
+	alice, bob := peers[0], peers[1]
+	alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
+	if line, _ := bob.Line(t.Timeout()); strings.Contains(line, harmful) {
+		t.Fail(conform.WrongLine, conform.Quote(t.Text("a?b"))+" in a private message too", "bob got %s", conform.Quote(line+"\n"))
+	}
 }
 
 func textLeadingSpace(t *conform.ServerT) {

@@ -97,6 +97,9 @@ var errorChecks = []*conform.Check{
 			p.Expect(anError(""))
 			t.Note("The rest of the line is not a separate request.")
 			p.SendParts(strings.Repeat("1", 50000)+"+1", "\n")
+			t.Note("This line is one byte too long as well, because the CR counts.")
+			p.Send(strings.Repeat("1", 16382) + "+1\r")
+			p.Expect(anError(""))
 			p.Quiet()
 		},
 	},

@@ -249,7 +249,7 @@ func (c *chat) diesAt(m *member, line string, first bool) bool {
 // isOfBrowser reports whether a connection's first line comes from a web browser, over
 // HTTP or TLS (P-17).
 func isOfBrowser(line string) bool {
-	if strings.HasPrefix(line, "\x16\x03") {
+	if strings.HasPrefix(line, handshake) {
 		return true
 	}
 	line = trim(line)

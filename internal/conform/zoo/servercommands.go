@@ -104,7 +104,7 @@ func (c *chat) login(m *member, name string) string {
 	switch {
 	case m.authorized && c.has("logs-in-once"):
 		return "loginerr already logged in"
-	case !c.isName(name):
+	case !c.isName(name), len(name) == 1 && c.has("names-of-two"):
 		return noName
 	case c.isTaken(name) && c.has("rewords-a-refusal"):
 		return "loginerr somebody is called " + name

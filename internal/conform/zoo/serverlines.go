@@ -16,6 +16,9 @@ const prompt = "> "
 // maxLine is the maximum length of a line (P-8).
 const maxLine = 16384
 
+// handshake is how TLS begins (P-17).
+const handshake = "\x16\x03"
+
 var errTooLong = errors.New("line too long")
 
 // source returns one line after the other, without its end.
@@ -28,12 +31,17 @@ type lines struct {
 	buf      []byte
 	skipping bool // until the end of a long line
 	keepCR   bool
+	inRunes  bool // measures a complete line in characters
+	mayBeTLS bool // until the end of the first line
 }
 
 func (l *lines) next() (string, error) {
 	for {
 		end := bytes.IndexByte(l.buf, '\n')
 		switch {
+		case l.isHandshake():
+			l.buf = nil
+			return handshake, nil
 		case end < 0 && len(l.buf) > maxLine:
 			l.buf = nil
 			if !l.skipping {
@@ -48,11 +56,11 @@ func (l *lines) next() (string, error) {
 			line := string(l.buf[:end])
 			l.buf = l.buf[end+1:]
 			skipped := l.skipping
-			l.skipping = false
+			l.skipping, l.mayBeTLS = false, false
 			if skipped {
 				continue
 			}
-			if len(line) > maxLine {
+			if l.length(line) > maxLine {
 				return "", errTooLong
 			}
 			if l.keepCR {
@@ -61,6 +69,15 @@ func (l *lines) next() (string, error) {
 			return strings.TrimSuffix(line, "\r"), nil
 		}
 	}
+}
+
+func (l *lines) isHandshake() bool { return l.mayBeTLS && bytes.HasPrefix(l.buf, []byte(handshake)) }
+
+func (l *lines) length(line string) int {
+	if l.inRunes {
+		return utf8.RuneCountInString(line)
+	}
+	return len(line)
 }
 
 // read reads one segment.
@@ -82,7 +99,7 @@ func readSegment(conn net.Conn, size int) (string, error) {
 
 // linesOf returns the source of lines for a server with these flaws.
 func linesOf(conn net.Conn, f flaws) source {
-	l := &lines{conn: conn}
+	l := &lines{conn: conn, inRunes: f.has("counts-characters"), mayBeTLS: !f.has("waits-for-a-tls-line")}
 	switch {
 	case f.has("one-read-one-line"):
 		return oneRead(conn, 4096)
@@ -120,7 +137,7 @@ func oneRead(conn net.Conn, size int) source {
 func firstOfSegment(conn net.Conn) source {
 	return func() (string, error) {
 		read := ""
-		for !strings.HasSuffix(read, "\n") {
+		for !strings.HasSuffix(read, "\n") && read != handshake {
 			segment, err := readSegment(conn, 4096)
 			if err != nil {
 				return "", err
@@ -143,7 +160,7 @@ func short(l *lines, size int) source {
 // decodedBySegment decodes each segment separately, and crashes if a character was split.
 func decodedBySegment(l *lines) source {
 	return func() (string, error) {
-		for !bytes.Contains(l.buf, []byte("\n")) {
+		for !bytes.Contains(l.buf, []byte("\n")) && string(l.buf) != handshake {
 			segment, err := readSegment(l.conn, 4096)
 			if err != nil {
 				return "", err

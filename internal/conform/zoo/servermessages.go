@@ -81,7 +81,10 @@ func (c *chat) privmsg(m *member, arg string) string {
 	case c.has("private-from-the-recipient"):
 		sender = to.name
 	}
-	c.deliver(to, "privmsg "+sender+" "+c.clean(text))
+	if !c.has("cleans-only-public") {
+		text = c.clean(text)
+	}
+	c.deliver(to, "privmsg "+sender+" "+text)
 	if c.has("forgets-msgok") || c.has("forgets-the-private-msgok") {
 		return silence
 	}
@@ -111,7 +114,8 @@ func (c *chat) clean(text string) string {
 	for len(text) > 0 {
 		r, size := utf8.DecodeRuneInString(text)
 		separator := r == '\u2028' || r == '\u2029'
-		if r < ' ' && r != '\t' || 0x7f <= r && r < 0xa0 || separator && !c.has("forwards-line-separators") {
+		allowed := r == '\t' || r == '\f' && c.has("forwards-form-feeds")
+		if r < ' ' && !allowed || 0x7f <= r && r < 0xa0 || separator && !c.has("forwards-line-separators") {
 			r = '?'
 		}
 		clean.WriteRune(r) // an invalid byte was decoded as U+FFFD
@@ -337,6 +341,9 @@ func (f *spamFilter) left(now time.Time) (left time.Duration, begins bool) {
 
 // isSpam reports whether a message from m is refused, and returns the answer (P-61).
 func (c *chat) isSpam(m *member) (refused bool, answer string) {
+	if c.has("counts-fixed-seconds") && len(m.spam.times) > 0 && time.Since(m.spam.times[0]) >= time.Second {
+		m.spam.times = nil
+	}
 	left, begins := m.spam.left(time.Now())
 	switch {
 	case left == 0 || c.has("no-spam-filter"):

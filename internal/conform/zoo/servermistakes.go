@@ -10,6 +10,7 @@ var chatFlaws = []flaw{
 	{"first-of-a-segment", proto.P6, "two-in-one-segment", "reads until a line ends, and drops the rest of the segment"},
 	{"dies-at-a-cut-character", proto.P6, "cut-character", "decodes each segment separately, and crashes if a UTF-8 character was split"},
 	{"buffer-of-10", proto.P6, "cut-unknown", "takes the result of a read for a line, up to 10 bytes"},
+	{"counts-characters", proto.P8, "line-too-long", "limits the characters of a line instead of its bytes"},
 	{"buffer-of-100", proto.P8, "long-line-1000", "stores 100 bytes of a line and drops the rest"},
 	{"buffer-of-1000", proto.P8, "long-line-4000", "stores 1,000 bytes of a line and drops the rest"},
 	{"runs-the-unfinished-line", proto.P7, "unfinished-line", "runs an incomplete line at EOF"},
@@ -20,6 +21,8 @@ var chatFlaws = []flaw{
 	{"forwards-control-bytes", proto.P9, "text-control", "forwards escape codes to the terminals of other clients"},
 	{"forwards-line-separators", proto.P9, "text-line-separators", "forwards line separators, with which one client can forge lines for clients in " +
 		"Python"},
+	{"forwards-form-feeds", proto.P9, "text-control", "forwards form feeds, at which splitlines() in Python ends a line"},
+	{"cleans-only-public", proto.P9, "text-control", "forwards control characters and line separators in private messages"},
 	{"strips-letters", proto.P9, "text-signs", "removes every m, s and g from the start of a text, as lstrip(\"msg \") does"},
 	{"escapes-html", proto.P9, "text-signs", "escapes <, > and & in a text for HTML"},
 	{"speaks-ascii", proto.P9, "text-letters", "replaces every character that is not ASCII with ?"},
@@ -35,6 +38,7 @@ var chatFlaws = []flaw{
 	{"names-not-unique", proto.P24, "name-taken", "accepts a name that another client has"},
 	{"finds-by-contains", proto.P24, "name-whole", "refuses a name that is a part of another client's name"},
 	{"finds-by-beginning", proto.P51, "privmsg-whole-name", "accepts the beginning of a name for the whole name"},
+	{"names-of-two", proto.P21, "name-length", "refuses a name of one character"},
 	{"names-ignore-case", proto.P21, "name-case", "treats Bob and bob as the same name"},
 	{"names-in-small-letters", proto.P21, "name-case", "converts names to lower case"},
 	{"takes-any-name", proto.P23, "name-format", "accepts names with any characters"},
@@ -109,6 +113,7 @@ var chatFlaws = []flaw{
 	{"joins-late", proto.P12, "member-in-time", "makes a silent client a member only after a second"},
 	{"ends-late", proto.P15, "ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"closes-at-once", proto.P15, "ends-in-order", "closes a connection without reading data on its way"},
+	{"waits-for-a-tls-line", proto.P17, "browser-refused", "refuses a TLS handshake only after a newline"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
 	// Access tokens.
@@ -121,6 +126,7 @@ var chatFlaws = []flaw{
 	{"blocks-for-ever", proto.P60, "spam-block-ends", "blocks a client forever"},
 	{"prolongs-the-block", proto.P61, "spam-block-not-prolonged", "restarts the block with each refused message"},
 	{"counts-half-a-second", proto.P60, "spam-second", "counts the messages of the last half second"},
+	{"counts-fixed-seconds", proto.P60, "spam-second", "forgets all messages when the first one is a second old"},
 	{"blocks-for-less", proto.P61, "spam-block-not-prolonged", "ends a block after three quarters of its time"},
 	{"counts-seconds-down", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block down"},
 	{"silent-while-blocked", proto.P61, "spam-refused-not-delivered", "answers only the first refused message"},
