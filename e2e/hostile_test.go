@@ -232,6 +232,8 @@ func TestManyMessages(t *testing.T) {
 	tb.wait(`document.title === "(1600) parley"`)
 	tb.click("#conversations-list li:last-child .row")
 	tb.waitText("0") // the first new message
+	// "Show all" leaves the focus on a text.
+	tb.run(`Object.assign(document.querySelector("#log .text"), { tabIndex: -1 }).focus()`)
 	for _, text := range []string{"900", "1350", "1500", "600", "100", "0"} {
 		if n := get[int](tb, texts+`.length`); n != 1000 {
 			t.Fatalf("%d messages are drawn, want 1000", n)
@@ -242,8 +244,15 @@ func TestManyMessages(t *testing.T) {
 			t.Errorf("the first visible message is %q, and was %q", is, was)
 		}
 	}
+	if !get[bool](tb, `document.activeElement.id === "log"`) {
+		t.Error("the focus has left the log with its message")
+	}
 	if !get[bool](tb, `document.querySelector("#latest").click(), `+texts+`.at(-1) === "1599" && `+following) {
 		t.Error("the log does not show its end at once")
+	}
+	tb.run(`document.querySelector("#log").dispatchEvent(new KeyboardEvent("keydown", { key: "Home" }))`)
+	if is := get[string](tb, firstVisible); is[0] != '0' {
+		t.Errorf("after Home, the first visible message is %q", is)
 	}
 }
 

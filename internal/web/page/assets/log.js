@@ -66,6 +66,7 @@ export class LogView {
       this.#moveFocus();
     });
     this.#box.addEventListener("keydown", (event) => {
+      if (event.key === "Home" && !event.shiftKey && !event.altKey) this.#toStart();
       if (event.key !== "End" || event.shiftKey) return;
       event.preventDefault(); // the browser's smooth scroll would miss messages that arrive meanwhile
       this.toEnd();
@@ -90,6 +91,17 @@ export class LogView {
   #moveFocus() {
     this.#box.focus({ preventScroll: true });
     this.#focusText();
+  }
+
+  /** Shows the first message if it is not drawn. The browser scrolls only to the first one that is. */
+  #toStart() {
+    const message = this.#conversation?.messages[0];
+    if (!message || this.#drawn.has(message)) return;
+    this.#scroll.check();
+    this.#scroll.following = false;
+    this.#position = { message, top: this.#box.clientHeight }; // the box stops at its top
+    this.draw();
+    this.#savePosition();
   }
 
   toEnd() {
@@ -172,6 +184,7 @@ export class LogView {
       this.#position = this.#firstNew = null;
     }
     const before = this.#drawn;
+    const focused = this.#box.contains(document.activeElement);
     // After a truncation, the first new message is one that has long been in the log.
     const firstNew = c.firstNew && c.firstNew !== this.#firstNew && !before.has(c.firstNew) ? c.firstNew : undefined;
     this.#firstNew = c.firstNew;
@@ -179,6 +192,7 @@ export class LogView {
     // A screen reader announces new messages, but not a whole history.
     this.#box.ariaBusy = String(switched || [...this.#drawn.keys()].filter((m) => !before.has(m)).length > maxAnnounced);
     arrange(this.#box, elements);
+    if (focused && !this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true });
     this.#restorePosition();
     this.#follow(firstNew);
     this.#drawEmpty(c);
