@@ -123,13 +123,20 @@ func (w *world) start() {
 // relieve brings what sessions hold below the limit.
 func (w *world) relieve() {
 	var all []session.Holder
+	var ending []*peer // their first reason stays, so it will not show a cut
 	for _, p := range w.peers {
 		all = append(all, p)
+		if p.Reason() != session.Running && !p.Dropped() {
+			ending = append(ending, p)
+		}
 	}
 	memory := w.opts.Memory
 	r := memory.Relieve(w.now, all)
 	w.tell("memory runs out: %+v", r)
 	w.short = w.short || r.Dropped > 0
+	for _, p := range ending {
+		p.broken = p.broken || p.Dropped()
+	}
 	if memory.Held() > memory.Limit() {
 		w.fail("P-74", "%d bytes are held, of %d", memory.Held(), memory.Limit())
 	}
