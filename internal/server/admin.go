@@ -18,14 +18,19 @@ import (
 // adminAnswerTimeout limits the time for one answer, and so the length of a profile.
 const adminAnswerTimeout = 5 * time.Minute
 
+// maxProfiles is the maximum number of profiles at once. Each may hold a place for minutes.
+const maxProfiles = 4
+
 // administration returns a service for administrators or teachers, over HTTP. Its pages
 // are private, so by default it listens on loopback only.
 func (s *Server) administration(name, address string, pages http.Handler, known []web.Origin) *service {
 	// One address cannot take all places.
-	return &service{
+	svc := &service{
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
 		http: s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
+	svc.http.ConnState = svc.unused.track
+	return svc
 }
 
 // inTime cancels a request after adminAnswerTimeout. The write deadline is not enough, because a
@@ -62,11 +67,27 @@ func (s *Server) reports() http.Handler {
 		_, _ = w.Write([]byte("ready\n"))
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(s.newRegistry(), promhttp.HandlerOpts{}))
+	mux.Handle("GET /debug/pprof/", profiles())
+	return mux
+}
+
+// profiles answers requests for profiles, up to maxProfiles at once.
+func profiles() http.Handler {
+	mux := http.NewServeMux()
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
-	return mux
+	running := make(chan struct{}, maxProfiles)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		select {
+		case running <- struct{}{}:
+			defer func() { <-running }()
+			mux.ServeHTTP(w, r)
+		default:
+			http.Error(w, "too many profiles are running; try again when one has ended", http.StatusTooManyRequests)
+		}
+	})
 }
 
 // ownHost admits only requests to an address, to localhost or to a name of ours. A web page whose
@@ -87,7 +108,7 @@ func ownHost(next http.Handler, ours []web.Origin) http.Handler {
 }
 
 // ownPages refuses requests that a browser marks as those of a foreign page, except for links.
-// Such a page cannot read answers, but it could fill the places of its address with long profiles.
+// Such a page cannot read answers, but its long profiles would block those of the operator.
 func ownPages(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		site := r.Header.Get("Sec-Fetch-Site")

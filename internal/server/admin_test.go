@@ -1,11 +1,14 @@
 package server_test
 
 import (
+	"bufio"
 	"bytes"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
@@ -174,6 +177,67 @@ func TestAdminForeignPage(t *testing.T) {
 			t.Errorf("%v: status %d, want %d", header, got, want)
 		}
 	}
+}
+
+// A foreign page can make a browser open connections that it does not use, or no longer uses.
+// Health checks from the same address still get a place.
+func TestAdminUnusedConnections(t *testing.T) {
+	for name, request := range map[string]string{
+		"silent":   "",
+		"refused":  "GET / HTTP/1.1\r\nHost: evil.example\r\n\r\n",
+		"answered": "GET /healthz HTTP/1.1\r\nHost: 10.0.0.5\r\n\r\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			opts := options()
+			opts.Admin = ":0"
+			_, addrs := start(t, opts)
+			for range 40 {
+				if conn := sendHTTP(t, addrs["admin"], request); request != "" {
+					_, _ = bufio.NewReader(conn).ReadString('\n')
+				}
+			}
+			if status, _ := get(t, addrs["admin"], "/healthz"); status != http.StatusOK {
+				t.Errorf("status %d", status)
+			}
+		})
+	}
+}
+
+// Browsers do not mark all requests of foreign pages. So profiles get only a few of the places.
+func TestAdminManyProfiles(t *testing.T) {
+	const requests, running = 12, 4
+	opts := options()
+	opts.Admin = ":0"
+	_, addrs := start(t, opts)
+	answers := make(chan string, requests)
+	for range requests {
+		conn := sendHTTP(t, addrs["admin"], "GET /debug/pprof/mutex?seconds=100 HTTP/1.1\r\nHost: 10.0.0.5\r\n\r\n")
+		go func() {
+			line, _ := bufio.NewReader(conn).ReadString('\n')
+			answers <- line
+		}()
+	}
+	for range requests - running {
+		if line := <-answers; !strings.HasPrefix(line, "HTTP/1.1 429") {
+			t.Fatalf("the answer is %q", line)
+		}
+	}
+	if status, _ := get(t, addrs["admin"], "/healthz"); status != http.StatusOK {
+		t.Errorf("status %d", status)
+	}
+}
+
+// sendHTTP sends a request on a new connection, which stays open until the test ends.
+func sendHTTP(t *testing.T, address, request string) net.Conn {
+	t.Helper()
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	_ = conn.SetDeadline(time.Now().Add(30 * time.Second))
+	_, _ = io.WriteString(conn, request)
+	return conn
 }
 
 func healthStatus(t *testing.T, address, host string, header http.Header) int {

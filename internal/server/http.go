@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -57,7 +58,7 @@ func (v *visits) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		at := v.gate.enter(remoteOf(nc).Addr(), true)
+		at := v.enter(remoteOf(nc).Addr())
 		if at.taken {
 			return &visitor{v.svc.server.withTail(v.svc.patient(nc), at), at, nc.RemoteAddr()}, nil
 		}
@@ -67,6 +68,19 @@ func (v *visits) Accept() (net.Conn, error) {
 		}
 		v.svc.turnAway(nc, at, why)
 	}
+}
+
+// enter takes a free place, or else that of an unused connection from the same address.
+func (v *visits) enter(ip netip.Addr) place {
+	at := v.gate.enter(ip, true)
+	if at.taken {
+		return at
+	}
+	if old := v.svc.unused.pop(ip); old != nil {
+		_ = old.Close()
+		return v.gate.enter(ip, true)
+	}
+	return at
 }
 
 // visitor is a connection of an HTTP server, below TLS if there is any. It holds its

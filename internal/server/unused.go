@@ -1,0 +1,42 @@
+package server
+
+import (
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"parley/internal/access"
+)
+
+// unused lists the HTTP connections that wait for a request, so that they can make room for new ones.
+// Any web page can make a browser open dozens of them, and none tells us which page that was.
+type unused struct {
+	mu    sync.Mutex // guards conns
+	conns []*visitor // the first has waited longest
+}
+
+// track is the ConnState of an [http.Server].
+func (u *unused) track(nc net.Conn, state http.ConnState) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	v := visitorOf(nc)
+	u.conns = slices.DeleteFunc(u.conns, func(other *visitor) bool { return other == v })
+	if state == http.StateNew || state == http.StateIdle {
+		u.conns = append(u.conns, v)
+	}
+}
+
+// pop removes the connection from ip that has waited longest, and returns it or nil.
+func (u *unused) pop(ip netip.Addr) *visitor {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for i, v := range u.conns {
+		if access.Source(v.ip) == access.Source(ip) {
+			u.conns = slices.Delete(u.conns, i, i+1)
+			return v
+		}
+	}
+	return nil
+}
