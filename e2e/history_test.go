@@ -78,3 +78,27 @@ func TestNewSinceYouLeft(t *testing.T) {
 	tb.withAxe()
 	tb.inspect("search")
 }
+
+// TestManyMissed misses messages twice: more than the window shows, then more than one block of
+// history has. The log stops at the first of them, and later messages do not take its mark.
+func TestManyMissed(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c, n := s.dial(), s.proxy()
+	c.lines(0, 1)
+	tb := s.open(1280, 800)
+	tb.waitText("line 0")
+	for _, missed := range []int{60, 2500} {
+		n.block(true)
+		n.disconnect()
+		tb.wait(`document.body.dataset.state !== "anonymous"`)
+		c.request(strings.Join(count(fmt.Sprint("msg ", missed), missed), "\n")+"\nhelp", "supported")
+		n.block(false)
+		tb.run(`dispatchEvent(new Event("online"))`)
+		tb.waitState("anonymous")
+		c.send("msg one more")
+		tb.wait(fmt.Sprintf(`document.querySelector("#latest").textContent === "%d new ↓"`, missed+1))
+		tb.wait(fmt.Sprintf(`document.querySelector(".message.new .text")?.textContent === "%d 0"`, missed))
+		tb.click("#latest")
+		tb.wait(`document.title === "parley"`)
+	}
+}

@@ -172,6 +172,16 @@ export class Chat {
   }
 
   /**
+   * The log has stopped at a message of the current conversation, so the user has not seen the rest.
+   * @param {Message} m
+   */
+  setUnreadFrom(m) {
+    const c = this.conversation(this.current);
+    c.unread = Math.max(c.unread, c.messages.length - c.messages.indexOf(m));
+    this.onchange();
+  }
+
+  /**
    * Adds a message that has just arrived.
    * @param {Line} line
    */
@@ -253,7 +263,7 @@ export class Chat {
   #markNew(c, m, after) {
     const visible = c.name === this.current && this.seen;
     if (visible && after === undefined) return;
-    if (!c.firstNew || (c.unread === 0 && !visible)) {
+    if (!c.firstNew || (c.unread === 0 && after !== c.newAfter)) {
       c.firstNew = m;
       c.newAfter = after ?? m.id - 1;
     }

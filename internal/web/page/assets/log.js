@@ -119,8 +119,9 @@ export class LogView {
   #follow(firstNew) {
     const box = this.#box;
     this.#scroll.follow();
-    const top = firstNew && this.#scroll.following ? this.#drawn.get(firstNew)?.element.offsetTop : undefined;
-    if (top !== undefined && top < box.scrollTop) {
+    const top = (firstNew && this.#drawn.get(firstNew)?.element.offsetTop) ?? Infinity;
+    if (firstNew && this.#scroll.following && top < box.scrollTop) {
+      this.#chat.setUnreadFrom(firstNew);
       box.scrollTop = top - box.clientHeight / 4;
       this.#scroll.accept();
       this.#savePosition();

@@ -115,7 +115,7 @@ export class Session {
       }
       const { line, block } = await this.#wire.request(`history since ${last}`);
       chat.gapNext = line.kind !== "block"; // the server had no time for this request (X-10)
-      chat.addHistory(block, { gap: line.gap, after: last });
+      chat.addHistory(block, { gap: line.gap, after: from });
       last = block.at(-1)?.id ?? last;
       // In a busy room there is always another one, but soon the live messages continue the block.
       more = block.length > 0 && !this.#deferred?.some(({ id }) => id > 0 && id <= last);

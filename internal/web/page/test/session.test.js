@@ -253,6 +253,18 @@ test("after a long absence the newest messages load first, and others when the u
   assert.equal(chat.room.firstNew?.text, "12");
 });
 
+test("each absence marks its first message, in however many blocks they come", async () => {
+  await greet(["history 1", line(11, "bob", "seen")]);
+  for (const id of [20, 30]) {
+    chat.setSeen(true);
+    await greetAgain(["history 1", line(id, "bob", "first")]);
+    chat.setSeen(false, true);
+    await socket.receive("history 1", line(id + 1, "bob", "second"));
+    await socket.receive("history 0");
+    assert.equal(chat.room.firstNew?.id, id);
+  }
+});
+
 test("the first new message may be in older history", async () => {
   session.lastRead = 10;
   await greet(["history 1", line(12, "bob", "c")]);
