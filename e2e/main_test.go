@@ -52,6 +52,7 @@ func run(m *testing.M) (int, error) {
 		chromedp.Flag("disable-background-networking", true),
 		chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("disable-sync", true),
+		chromedp.Flag("hide-scrollbars", false),
 		chromedp.Flag("no-proxy-server", true),
 		chromedp.Flag("host-resolver-rules", "MAP "+publicName+" 127.0.0.1"),
 		chromedp.IgnoreCertErrors,                           // the tests create their certificates

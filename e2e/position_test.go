@@ -9,6 +9,7 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 )
 
@@ -95,6 +96,34 @@ func TestSlowScroll(t *testing.T) {
 	tb.do(twoFrames)
 	if is := get[float64](tb, `document.querySelector("#log").scrollTop`); is != was-100 {
 		t.Errorf("scrolled up by 100 pixels, and the log moved by %v", was-is)
+	}
+}
+
+// TestSlowDrag drags a scroll bar up and back. A message arrives before each move of the mouse.
+func TestSlowDrag(t *testing.T) {
+	for _, id := range []string{"log", "wire-lines"} {
+		t.Run(id, func(t *testing.T) {
+			s := serve(t, "--spam-rate", "0")
+			tb, c := s.open(1280, 800), s.dial()
+			tb.click("#show-wire")
+			c.lines(0, 60)
+			tb.waitText("line 59")
+			tb.do(twoFrames)
+			tb.run(fmt.Sprintf(`window.box = document.getElementById(%q); window.was = box.scrollTop`, id))
+			thumb := get[[2]float64](tb, `(({ right, bottom }) => [right - 7, bottom - 24])(box.getBoundingClientRect())`)
+			mouse := func(event input.DispatchMouseEventType, up int) {
+				tb.do(twoFrames, chromedp.MouseEvent(event, thumb[0], thumb[1]-float64(up), chromedp.ButtonLeft), twoFrames)
+			}
+			mouse("mousePressed", 0)
+			for i := range 6 {
+				c.lines(60+i, 61+i)
+				mouse("mouseMoved", 2*(i+1))
+			}
+			tb.wait(`box.scrollTop < was - 20`)
+			mouse("mouseMoved", -10)
+			mouse("mouseReleased", -10)
+			tb.wait(`box.textContent.includes("line 65") && box.scrollHeight - box.scrollTop - box.clientHeight < 3`)
+		})
 	}
 }
 

@@ -47,7 +47,11 @@ export class LogView {
   #box = byId("log");
   #latest = byId("latest");
   #empty = byId("empty");
-  #scroll = new Scroll(this.#box, { scrolled: () => this.#scrolled(), resized: () => this.#resized() });
+  #scroll = new Scroll(this.#box, {
+    released: () => this.#chat.onchange(),
+    scrolled: () => this.#scrolled(),
+    resized: () => this.#resized(),
+  });
   #chat;
   #session;
   #focusText;
@@ -83,7 +87,7 @@ export class LogView {
    * Many systems report a covered window as visible, so only the focus counts.
    */
   #updateSeen() {
-    const { following } = this.#scroll;
+    const following = this.#scroll.following && !this.#scroll.held;
     this.#chat.setSeen(following && document.hasFocus() && this.#box.clientHeight > 0, !following);
   }
 
@@ -184,6 +188,7 @@ export class LogView {
       this.#scroll.following = true;
       this.#position = this.#firstNew = null;
     }
+    if (this.#scroll.held && !switched) return this.#wait(c);
     const before = this.#drawn;
     const focused = this.#box.contains(document.activeElement);
     // After a truncation, the first new message is one that has long been in the log.
@@ -198,6 +203,16 @@ export class LogView {
     this.#follow(firstNew);
     this.#drawEmpty(c);
     this.#loadMore();
+  }
+
+  /**
+   * Only counts new messages, while the user holds the scroll bar.
+   * @param {Conversation} c
+   */
+  #wait(c) {
+    this.#firstNew = c.firstNew; // a drag to the end does not stop there
+    this.#updateSeen();
+    this.#drawLatest();
   }
 
   /**

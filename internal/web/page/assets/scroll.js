@@ -15,6 +15,11 @@ const rounding = 3;
 export class Scroll {
   /** Is the user at the end, so that the box follows? */
   following = true;
+  /**
+   * Does the user hold the scroll bar? The content must not change then: whenever it grows,
+   * Chromium drops the next step of the drag.
+   */
+  held = false;
   #box;
   #listener;
   /** The position and sizes of the box when we last read them. */
@@ -25,14 +30,27 @@ export class Scroll {
   /**
    * @param {HTMLElement} box
    * @param {object} listener
+   * @param {() => void} listener.released is called when the user no longer holds the scroll bar
    * @param {() => void} [listener.scrolled] is called after the user has scrolled
    * @param {() => void} [listener.resized] is called after the layout has changed, and calls follow
    */
-  constructor(box, { scrolled = () => {}, resized = () => this.follow() } = {}) {
+  constructor(box, { released, scrolled = () => {}, resized = () => this.follow() }) {
     this.#box = box;
     this.#listener = { scrolled, resized };
     box.addEventListener("scroll", () => this.check(), { passive: true });
     new ResizeObserver(resized).observe(box);
+    box.addEventListener("pointerdown", ({ target, button }) => {
+      if (target === box && button === 0) this.held = true;
+    });
+    // If a context menu takes the release, the next move shows it.
+    for (const type of /** @type {const} */ (["pointerup", "pointercancel", "pointermove"])) {
+      addEventListener(type, ({ buttons }) => {
+        if (!this.held || buttons !== 0) return;
+        this.check();
+        this.held = false;
+        released();
+      });
+    }
   }
 
   /** Finds out why the position has changed, and calls the listener. */

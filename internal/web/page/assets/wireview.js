@@ -30,7 +30,7 @@ export class WireView {
   #list = byId("wire-lines");
   #means = byId("wire-means");
   #hold = byId("wire-hold", HTMLInputElement);
-  #scroll = new Scroll(this.#list);
+  #scroll = new Scroll(this.#list, { released: () => this.draw() });
 
   constructor() {
     const list = this.#list;
@@ -76,7 +76,7 @@ export class WireView {
 
   draw() {
     const list = this.#list;
-    if (this.#drawer.hidden || this.#hold.checked || this.#pending.length === 0) return;
+    if (this.#drawer.hidden || this.#hold.checked || this.#scroll.held || this.#pending.length === 0) return;
     const focused = list.contains(document.activeElement);
     list.append(...this.#pending.splice(0).map((pending) => this.#row(pending)));
     while (list.children.length > maxLines) list.firstElementChild?.remove();
