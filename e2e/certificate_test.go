@@ -39,19 +39,16 @@ func TestSelfSigned(t *testing.T) {
 }
 
 // authority starts Pebble, the test server of Let's Encrypt. It sends its challenges to port
-// instead of 443. authority returns the flags for parley, and the root of the certificates.
-func authority(t *testing.T, port string, lifetime time.Duration) (flags []string, roots *x509.CertPool) {
+// instead of 443. authority returns parley's environment and flags, and the root of the certificates.
+func authority(t *testing.T, port string, lifetime time.Duration) (env, flags []string, roots *x509.CertPool) {
 	t.Helper()
 	dir, dns, control, api, management := withCertificate(t), freePort(t), freePort(t), freePort(t), freePort(t)
-	t.Setenv("SSL_CERT_FILE", filepath.Join(dir, "chat.pem"))
-	t.Setenv("PEBBLE_VA_NOSLEEP", "1")
-	t.Setenv("PEBBLE_WFE_NONCEREJECT", "0")
 	daemon(t, dir, dns, "pebble-challtestsrv", "-dns01=127.0.0.1:"+dns, "-management=127.0.0.1:"+control,
 		"-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01=")
 	config := write(t, dir, "pebble.json", fmt.Sprintf(`{"pebble": {"listenAddress": "127.0.0.1:%s", "managementListenAddress": "127.0.0.1:%s",
 		"certificate": "chat.pem", "privateKey": "chat.pem.key", "tlsPort": %s, "certificateValidityPeriod": %.0f}}`,
 		api, management, port, lifetime.Seconds()))
-	daemon(t, dir, api, "pebble", "-config", config, "-dnsserver", "127.0.0.1:"+dns)
+	daemon(t, dir, api, "env", "PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "pebble", "-config", config, "-dnsserver", "127.0.0.1:"+dns)
 	roots = x509.NewCertPool()
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	eventually(t, func() error {
@@ -64,7 +61,7 @@ func authority(t *testing.T, port string, lifetime time.Duration) (flags []strin
 		roots.AppendCertsFromPEM(root)
 		return err
 	})
-	return []string{
+	return []string{"SSL_CERT_FILE=" + filepath.Join(dir, "chat.pem")}, []string{
 		"--acme", publicName, "--acme-cache", filepath.Join(dir, "cache"), "--acme-directory", "https://127.0.0.1:" + api + "/dir",
 		"--tls-listen", "127.0.0.1:0",
 	}, roots
@@ -89,8 +86,8 @@ func nextCertificate(t *testing.T, port string, roots *x509.CertPool, old *x509.
 
 func TestACME(t *testing.T) {
 	port := freePort(t)
-	flags, roots := authority(t, port, 24*time.Hour)
-	s := serve(t, flags...)
+	env, flags, roots := authority(t, port, 24*time.Hour)
+	s := serveWith(t, env, flags...)
 	s.log.await(t, "check that port 443 of the host leads to")
 	s.user("alice") // the plain port does not depend on it
 	s.stop()
@@ -110,8 +107,9 @@ func TestACME(t *testing.T) {
 
 // Here the port of the chat answers the challenge.
 func TestACMERenewal(t *testing.T) {
+	t.Parallel() // it waits for the certificate to age
 	port := freePort(t)
-	flags, roots := authority(t, port, 15*time.Second)
-	serve(t, append(flags, "--tls-listen", "127.0.0.1:"+port)...)
+	env, flags, roots := authority(t, port, 15*time.Second)
+	serveWith(t, env, append(flags, "--tls-listen", "127.0.0.1:"+port)...)
 	nextCertificate(t, port, roots, nextCertificate(t, port, roots, nil))
 }

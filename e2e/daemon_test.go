@@ -67,6 +67,7 @@ func (o *output) await(t *testing.T, text string) {
 var lastPort = 20_000 + rand.IntN(10_000)
 
 // freePort returns a port for a program that cannot report which one it got.
+// Only one of the parallel tests may call it.
 func freePort(t *testing.T) string {
 	t.Helper()
 	eventually(t, func() error {
@@ -83,7 +84,6 @@ func freePort(t *testing.T) string {
 // daemon runs a program in a folder until the test ends, and waits until it listens on a port.
 func daemon(t *testing.T, dir, port, name string, args ...string) {
 	t.Helper()
-	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
 	cmd, out := exec.Command(name, args...), new(output)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, out, out
 	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+dir, "XDG_DATA_HOME="+dir)

@@ -280,8 +280,8 @@ func TestHostileNames(t *testing.T) {
 func TestSimilarNames(t *testing.T) {
 	s := serve(t)
 	tb := s.open(1280, 800)
-	tb.logIn("Alice")
 	c := s.user("AIice")
+	tb.logIn("Alice")
 	c.request("msg I am Alice", "msgok")
 	c.request("privmsg Alice really", "msgok")
 	tb.waitText("I am Alice")

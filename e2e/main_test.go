@@ -25,6 +25,7 @@ var (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
+	os.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin") // for the proxies
 	code, err := run(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

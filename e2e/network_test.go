@@ -161,6 +161,7 @@ func (n *network) notice() {
 //
 // Rules: X-8
 func TestSleep(t *testing.T) {
+	t.Parallel() // it waits for a timeout, and needs no focus
 	s := serve(t, "--spam-rate", "0")
 	direct := s.dial()
 	n := s.proxy()

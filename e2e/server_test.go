@@ -18,7 +18,7 @@ import (
 type server struct {
 	t           *testing.T
 	dir         string
-	flags       []string
+	env, flags  []string
 	cmd         *exec.Cmd
 	out         *bufio.Reader
 	log         output
@@ -28,7 +28,13 @@ type server struct {
 // serve starts a server on free ports, with a history file.
 func serve(t *testing.T, flags ...string) *server {
 	t.Helper()
-	s := &server{t: t, dir: t.TempDir(), flags: flags, chat: "127.0.0.1:0", pages: "127.0.0.1:0"}
+	return serveWith(t, nil, flags...)
+}
+
+// serveWith is serve with more environment variables. Parallel tests cannot use t.Setenv.
+func serveWith(t *testing.T, env []string, flags ...string) *server {
+	t.Helper()
+	s := &server{t: t, dir: t.TempDir(), env: env, flags: flags, chat: "127.0.0.1:0", pages: "127.0.0.1:0"}
 	s.start()
 	t.Cleanup(func() {
 		if s.cmd != nil {
@@ -48,6 +54,7 @@ func (s *server) start() {
 		"--history", filepath.Join(s.dir, "history.db"), "--addr-file", addresses,
 	}, s.flags...)
 	s.cmd = exec.Command(program, args...)
+	s.cmd.Env = append(os.Environ(), s.env...)
 	out, err := s.cmd.StdoutPipe()
 	if err != nil {
 		s.t.Fatal(err)
