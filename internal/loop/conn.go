@@ -50,7 +50,7 @@ type Conn struct {
 	readable bool // a read would not wait
 	writable bool // a write would not wait
 	failed   bool // the network has reported an error
-	finished bool // the peer's FIN has arrived, perhaps behind unread input
+	finished bool // the peer's EOF has arrived, perhaps behind unread input
 	deaf     bool // the peer has said that it reads no more
 	queued   bool // in loop.ready
 	dirty    bool // in loop.dirty
@@ -142,6 +142,7 @@ func (c *Conn) read(most int) bool {
 	case errors.Is(err, errWait):
 		return false
 	case errors.Is(err, io.EOF):
+		c.finished = true
 		c.peer.EOF(now)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		c.peer.Silent(now)

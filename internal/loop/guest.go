@@ -52,7 +52,7 @@ func (l *Loop) Serve(nc net.Conn, serve func(c *Conn) Peer) {
 	if ws, ok := nc.(interface{ OnEnd(f func()) }); ok { // the socket below does not show a close frame
 		ws.OnEnd(func() {
 			l.Post(func() {
-				g.conn.deaf = true
+				g.conn.deaf, g.conn.finished = true, true
 				g.conn.Touch()
 			})
 		})

@@ -2,10 +2,15 @@ package room
 
 import (
 	"context"
+	"time"
 
 	"parley/internal/session"
 	"parley/proto"
 )
+
+// probeTime is how long a query may keep a peer a member after its EOF. It leaves the other half of
+// P-11's second to the network.
+const probeTime = time.Second / 2
 
 // query is one query of the history. It waits for its turn, so that members who ask a
 // lot do not delay others. It can be cancelled.
@@ -13,7 +18,8 @@ type query struct {
 	member *Member
 	ctx    context.Context //nolint:containedctx // the lifetime of the query
 	stop   context.CancelFunc
-	done   func() // ends the turn; nil before and after it
+	done   func()    // ends the turn; nil before and after it
+	until  time.Time // when it is refused; zero before the peer's EOF
 }
 
 // turn waits until m may query the history. The reply has the newest ID at that moment.
@@ -52,6 +58,40 @@ func (l *query) find(a session.Ask) {
 			m.replied(r)
 		})
 	})
+}
+
+// Probe is [session.Life.Probe]. During a query there is nothing to send, so Probe limits its time.
+// Then the refusal shows whether the peer has closed (P-11, X-10).
+func (m *Member) Probe() {
+	m.Session.Probe()
+	if l := m.query; l != nil && l.until.IsZero() {
+		l.until = m.out.Now().Add(probeTime)
+	}
+}
+
+// Deadline is [session.Life.Deadline], or the end of the query's time if that comes first.
+func (m *Member) Deadline() time.Time {
+	at := m.Session.Deadline()
+	if until, ok := m.query.limit(); ok && (at.IsZero() || until.Before(at)) {
+		return until
+	}
+	return at
+}
+
+// Timeout is [session.Life.Timeout]. It also cancels a query whose time is over.
+func (m *Member) Timeout(now time.Time) {
+	if until, ok := m.query.limit(); ok && !now.Before(until) {
+		m.query.cancel()
+	}
+	m.Session.Timeout(now)
+}
+
+// limit returns when to cancel the query, if there is one that keeps its peer a member after EOF.
+func (l *query) limit() (until time.Time, ok bool) {
+	if l == nil || l.until.IsZero() || l.member.Leaving() || l.ctx.Err() != nil {
+		return until, false
+	}
+	return l.until, true
 }
 
 // end ends the turn.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/room"
@@ -121,4 +122,60 @@ func TestNoTurnInTime(t *testing.T) {
 	if got := bytes.Join(m.Output(make([][]byte, 0, 8)), nil); string(got) != proto.CmdUnsupported {
 		t.Errorf("got %q", got)
 	}
+}
+
+// endless is a past in which each search takes until it is cancelled.
+type endless struct{ past }
+
+func (*endless) Search(ctx context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
+	<-ctx.Done()
+	return dst, ctx.Err()
+}
+
+// A slow query does not hold the name of a peer that has sent EOF. It is refused only if a line
+// behind it needs the membership.
+//
+// Rules: P-10, P-11, X-10
+func TestEOFBehindASlowQuery(t *testing.T) {
+	for name, c := range map[string]struct{ behind, want string }{
+		"nothing":            {"", ""},
+		"other queries":      {"history 5\r\nsearch b\n", ""},
+		"an unfinished line": {"search b\nmsg cut", ""},
+		"a message":          {"msg hi\n", proto.CmdUnsupported + "msgok 0\n"},
+		"users":              {"users\n", proto.CmdUnsupported + "users Anonymous1\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				got, left := closeBehindASearch(c.behind)
+				if got != c.want || !left {
+					t.Errorf("after a second it has read %q and has left: %v; want %q", got, left, c.want)
+				}
+			})
+		})
+	}
+}
+
+// closeBehindASearch sends an endless search, more lines and EOF, and drives the member for a second.
+func closeBehindASearch(behind string) (got string, left bool) {
+	posted := make(chan func(), 1)
+	out := room.Outside{Now: time.Now, Post: func(f func()) { posted <- f }, Go: func(f func()) { go f() }}
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}, CanSearch: true}
+	m := new(room.Member)
+	m.Join(room.NewAlone(out, new(endless)), conn{}, opts, new(session.Stats))
+	defer m.Closing()
+	m.Receive(time.Now(), []byte("search a\n"+behind))
+	m.EOF(time.Now())
+	for range 99 {
+		synctest.Wait()
+		if len(posted) > 0 {
+			(<-posted)()
+			m.Proceed(time.Now())
+		}
+		m.Probe()
+		time.Sleep(10 * time.Millisecond) //nolint:forbidigo // in a bubble
+		if at := m.Deadline(); !at.IsZero() && !at.After(time.Now()) {
+			m.Timeout(time.Now())
+		}
+	}
+	return string(bytes.Join(m.Output(make([][]byte, 0, 8)), nil)), m.Leaving()
 }

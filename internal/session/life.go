@@ -189,10 +189,10 @@ func (l *Life) EOF(now time.Time) {
 	}
 }
 
-// Probe reports that EOF waits behind unread input. Only a write can tell a close from a
+// Probe reports that EOF has arrived, perhaps behind unread input. Only a write can tell a close from a
 // half-close (P-10, P-11). So Probe finds something to send even if all output waits for the disk.
 func (l *Life) Probe() {
-	if l.state == Full && !l.out.empty() {
+	if (l.state == Full || l.state == Asking) && !l.leaving && !l.out.empty() {
 		l.out.foretell()
 	}
 }

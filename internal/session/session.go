@@ -5,6 +5,7 @@
 package session
 
 import (
+	"bytes"
 	"time"
 
 	"parley/internal/hub"
@@ -131,10 +132,24 @@ func (s *Session) EOF(now time.Time) {
 }
 
 // leaveEarly ends the membership as soon as the peer's last line has taken effect, even
-// if the answer is not sent yet (P-10).
+// if answers are still to come (P-10).
 func (s *Session) leaveEarly() {
-	if s.eof && s.state == Asking && (s.asked.idle() || s.asked.Kind == Join) && !s.lines.HasLine() {
+	if s.eof && !s.leaving && s.state == Asking && (s.asked.idle() || s.asked.Kind == Join) && onlyQueries(s.lines.Rest()) {
 		s.leave()
+	}
+}
+
+// onlyQueries reports whether all complete lines are queries of the history, which need no membership.
+func onlyQueries(lines []byte) bool {
+	for {
+		line, rest, complete := bytes.Cut(lines, []byte("\n"))
+		if !complete {
+			return true
+		}
+		if verb := proto.ParseCommand(line).Verb; verb != proto.History && verb != proto.Search {
+			return false
+		}
+		lines = rest
 	}
 }
 

@@ -366,22 +366,23 @@ func TestRefusalBehindAPendingBlock(t *testing.T) {
 }
 
 // After EOF, a peer stops being a member once its last line has taken effect, even if
-// the answer is still to come. While lines wait, it remains a member.
+// the answer is still to come. While lines other than queries wait, it remains a member.
 //
 // Rules: P-10, P-11
 func TestEndWhileAsking(t *testing.T) {
 	r := newRoom(t)
 	p, q, other := r.join(), r.join(), r.join()
 	r.later(session.Page)
-	p.send("history\nhistory\n")
+	p.send("history\nsync\nhistory\nhistory\n")
 	q.send("history\nmsg last\n")
 	p.EOF(r.now)
 	q.EOF(r.now)
 	other.expect("users\n", "users Anonymous1 Anonymous2 Anonymous3")
-	p.replied() // the other answer is still to come
+	p.replied() // two answers are still to come
 	other.expect("users\n", "users Anonymous2 Anonymous3")
 	p.replied()
-	if got := p.heard(); got != "history 0\nhistory 0\n" {
+	p.replied()
+	if got := p.heard(); got != "history 0\nmodeok\nhistory 0\nhistory 0\n" {
 		t.Errorf("read %q", got)
 	}
 	p.ends(session.Gone, session.Left)

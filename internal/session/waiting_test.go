@@ -394,3 +394,19 @@ func TestNothingMoreComes(t *testing.T) {
 		})
 	}
 }
+
+// If a query waits behind an answer that waits for the disk, its refusal cannot show a close.
+//
+// Rules: P-11, X-4
+func TestProbeBehindTheDiskAndAQuery(t *testing.T) {
+	r := newRoom(t)
+	r.waits = true
+	p := r.join()
+	r.later(session.Page)
+	p.expect("stamp\nmsg one\nhistory\nmsg two\n", "modeok")
+	p.EOF(r.now)
+	p.Probe()
+	if got := p.Output(make([][]byte, 0, 1)); len(got) != 1 || string(got[0]) != "msgok" {
+		t.Errorf("it can send %q", got)
+	}
+}
