@@ -60,7 +60,9 @@ func (s *Splitter) Feed(chunk []byte) {
 // Keep copies the rest of the last chunk, so that the caller can use its memory again.
 // It copies the rest of an earlier copy when most of that copy's memory is used up.
 func (s *Splitter) Keep() {
-	if len(s.chunk) > 0 && (!s.copied || s.room > 4*len(s.chunk)) {
+	if len(s.chunk) == 0 {
+		s.chunk = nil // even an empty rest holds its whole array
+	} else if !s.copied || s.room > 4*len(s.chunk) {
 		s.chunk, s.copied = bytes.Clone(s.chunk), true
 		s.room = cap(s.chunk)
 	}

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/iotest"
+	"weak"
 
 	"parley/proto"
 )
@@ -141,6 +143,22 @@ func TestHeldFollowsTheInput(t *testing.T) {
 		}
 		s.Next()
 		s.Keep()
+	}
+}
+
+// A session may wait for long after the last line that it has. Its input is free by then.
+//
+// Rules: P-74
+func TestUsedInputIsFree(t *testing.T) {
+	s := proto.NewSplitter(proto.MaxLine)
+	s.Feed([]byte(strings.Repeat("x", 1000) + "\n"))
+	s.Keep()
+	input := weak.Make(&s.Rest()[0])
+	s.Next()
+	s.Keep()
+	runtime.GC()
+	if kept := input.Value() != nil; kept || s.Held() > 0 {
+		t.Errorf("the input is in memory: %v; %d bytes count", kept, s.Held())
 	}
 }
 
