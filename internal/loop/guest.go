@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"bytes"
 	"crypto/tls"
 	"errors"
 	"net"
@@ -95,6 +96,9 @@ func (g *guest) write(iov [][]byte) (n int, all bool, err error) {
 	out := make([]byte, 0, min(n, guestWrite))
 	for _, b := range iov {
 		out = append(out, b[:min(len(b), cap(out)-len(out))]...)
+	}
+	if end := bytes.LastIndexByte(out, '\n') + 1; end > 0 && n > len(out) {
+		out = out[:end] // or a WebSocket would split a message into frames (P-90)
 	}
 	g.writing = true
 	g.loop.guests.Go(func() {

@@ -4,11 +4,36 @@ import (
 	"crypto/tls"
 	"io"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
 	"parley/internal/session"
 )
+
+// A WebSocket needs whole lines to send each message as one frame.
+//
+// Rules: P-90
+func TestWritesEndWithALine(t *testing.T) {
+	h := open(t, "as guests")
+	near, far := net.Pipe()
+	defer far.Close()
+	go h.loop.Serve(near, h.serve)
+	line := strings.Repeat("x", 1000) + "\n"
+	_, _ = io.WriteString(far, "half a line") // after this, the session exists
+	h.loop.Do(func() {
+		h.last.Reply(strings.Repeat(line, 40))
+		h.last.Proceed(h.loop.Now())
+		h.last.conn.Touch()
+	})
+	buf := make([]byte, 40*len(line))
+	for left := len(buf); left > 0; {
+		n, err := far.Read(buf)
+		if left -= n; err != nil || n%len(line) != 0 {
+			t.Fatalf("a write of %d bytes, %v", n, err)
+		}
+	}
+}
 
 // TLS answers a broken record within its read. If the peer does not take that alert, the
 // connection still ends with its session.
