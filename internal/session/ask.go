@@ -43,6 +43,14 @@ func (a *Ask) idle() bool {
 	return a.Kind == Settle || a.Kind == Page || a.Kind == Search || a.Kind == Users
 }
 
+// size returns the bytes of text in an Ask.
+func (a *Ask) size() int {
+	if a.Block != nil {
+		return len(a.Block.Wire())
+	}
+	return len(a.Words)
+}
+
 // Reply answers an Ask.
 type Reply struct {
 	Err    error
@@ -67,7 +75,7 @@ func (s *Session) ask(now time.Time, a Ask) (replied bool) {
 	if !ok {
 		pending := a // a copy, so that an immediate reply allocates nothing
 		s.asked = &pending
-		s.asking()
+		s.asking(a.size())
 		s.leaveEarly()
 		return false
 	}

@@ -70,6 +70,7 @@ type Life struct {
 	out       outbox
 	answers   []byte // gathered answers that are not in the outbox yet
 	aside     int    // bytes of memory in an inbox
+	question  int    // bytes of text in the request that Asking waits for
 	reported  int    // bytes reported to Memory
 	delivered int    // bytes of all messages so far
 
@@ -156,6 +157,9 @@ func (l *Life) alone() (inbox, waiting int) {
 	waiting = l.out.held + l.lines.Held()
 	if l.state == Full || l.state == Asking && len(l.lines.Rest()) > 0 {
 		waiting += l.limits.Transport
+	}
+	if l.state == Asking {
+		waiting += l.question
 	}
 	return l.aside, waiting
 }
@@ -388,8 +392,8 @@ func (l *Life) full(now time.Time) {
 	}
 }
 
-// asking makes lines wait for a reply.
-func (l *Life) asking() { l.state = Asking }
+// asking makes lines wait for the reply to a request with so many bytes of text.
+func (l *Life) asking(size int) { l.state, l.question = Asking, size }
 
 // Reply adds an answer. An empty one takes no memory.
 func (l *Life) Reply(line string) {

@@ -1,9 +1,9 @@
 package session
 
 // Memory limits the bytes that all sessions of a server hold for their peers (P-74).
-// Unsent answers and private messages, the queues themselves, unhandled input and
-// inboxes count, by their capacity. The owner of the sessions owns the Memory. A nil
-// Memory has no limit.
+// Unsent answers and private messages, the queues themselves, unhandled input, requests that
+// wait for a reply and inboxes count, by their capacity. The owner of the sessions owns the
+// Memory. A nil Memory has no limit.
 //
 // Public messages in outboxes are shared and do not count here. Each outbox holds only
 // the newest messages, up to its limit, so all outboxes together hold at most three

@@ -325,6 +325,24 @@ func TestTransportCounts(t *testing.T) {
 	}
 }
 
+// The text of a command counts while it waits for the history or the cluster.
+//
+// Rules: P-74
+func TestRequestsCount(t *testing.T) {
+	text := strings.Repeat("x", 1000)
+	for command, kind := range map[string]session.Kind{"search": session.Settle, "msg": session.Publish, "privmsg bob": session.Whisper} {
+		r := newRoom(t)
+		m := r.limitMemory(10 << 20)
+		r.opts.CanSearch, r.opts.MaxLine = true, 2*len(text)
+		p := r.join()
+		p.send("login alice\n")
+		r.later(kind)
+		if p.send(command + " " + text + "\n"); m.Held() < len(text) || m.Held() > 2*len(text) {
+			t.Errorf("%s waits with %d bytes, and %d are held", command, len(text), m.Held())
+		}
+	}
+}
+
 // A peer that does not read sends long messages between the short ones of another. The short ones
 // in its outbox must not hold the long ones in memory, where nobody counts them.
 //

@@ -174,6 +174,9 @@ func (s *Session) Release() {
 
 // Depart ends the membership.
 func (s *Session) Depart() bool {
+	if s.state >= Draining && s.asked != nil {
+		s.asked.Block, s.asked.Words = nil, nil // they no longer count (P-74), and the reply may take long
+	}
 	_, ok := s.room.Ask(Ask{Kind: Leave})
 	return ok
 }
