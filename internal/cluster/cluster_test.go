@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 
 	"parley/internal/cluster"
@@ -63,13 +62,7 @@ func TestTwoNodes(t *testing.T) {
 // Rules: P-71
 func TestMuchAtOnce(t *testing.T) {
 	nats := startNATS(t, t.TempDir(), 0)
-	var loop sync.Mutex
-	do := func(f func()) {
-		loop.Lock()
-		defer loop.Unlock()
-		f()
-	}
-	most := 0
+	do, most := newLoop(), 0
 	busy, err := cluster.Open(t.Context(), cluster.Options{
 		URLs: nats.ClientURL(), Name: "test", Node: "busy", Do: do,
 		DoInTurn: func(f func() int) { do(func() { most = max(most, f()) }) },

@@ -342,10 +342,14 @@ func (n *remote) Request(ctx context.Context, node, question string) (string, er
 }
 
 func (n *remote) Serve(node string, answer func(question string) string) error {
-	_, err := n.conn.Subscribe(n.opts.node(node), func(m *nats.Msg) {
+	requests, err := n.conn.Subscribe(n.opts.node(node), func(m *nats.Msg) {
 		if a := answer(string(m.Data)); a != "" {
 			_ = m.Respond([]byte(a)) // if the asker has left, nobody needs it
 		}
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	// The library drops further requests, so their senders get no answer. Its own limit is 64 MiB.
+	return requests.SetPendingLimits(nats.DefaultSubPendingMsgsLimit, min(n.opts.underway(), nats.DefaultSubPendingBytesLimit))
 }

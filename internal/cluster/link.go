@@ -71,7 +71,7 @@ var errStopping = errors.New("the server stops")
 // partition ends a link. Our own members can still talk to each other.
 func (r *Room) partition(l *link) {
 	cause := context.Cause(l.ctx)
-	r.opts.Do(r.publishPending)
+	r.publishPending()
 	if errors.Is(cause, errStopping) {
 		l.returnLease()
 	} else {

@@ -54,6 +54,16 @@ func startGuardedNATS(t testing.TB, dir string, port int, password string) *nats
 	return s
 }
 
+// newLoop returns a [cluster.Options.Do].
+func newLoop() func(func()) {
+	var loop sync.Mutex
+	return func(f func()) {
+		loop.Lock()
+		defer loop.Unlock()
+		f()
+	}
+}
+
 // open opens a node.
 func open(t testing.TB, nats *natsserver.Server, opts cluster.Options) *cluster.Room {
 	t.Helper()
@@ -63,11 +73,8 @@ func open(t testing.TB, nats *natsserver.Server, opts cluster.Options) *cluster.
 	if opts.Name == "" {
 		opts.Name = "test"
 	}
-	var loop sync.Mutex
-	opts.Do = func(f func()) {
-		loop.Lock()
-		defer loop.Unlock()
-		f()
+	if opts.Do == nil {
+		opts.Do = newLoop()
 	}
 	if testing.Verbose() {
 		opts.Log = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("on", opts.Node)

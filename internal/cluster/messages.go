@@ -26,10 +26,10 @@ const (
 
 // pendingBlock is one of our own blocks on its way through the log of messages.
 type pendingBlock struct {
-	*hub.Block
-	from  *hub.Member
-	since time.Time
-	reply func(n int)
+	*hub.Block // nil if its sender was dropped while it waited for its turn
+	from       *hub.Member
+	since      time.Time
+	reply      func(n int)
 
 	stored atomic.Bool // NATS has acknowledged it
 }
@@ -37,20 +37,56 @@ type pendingBlock struct {
 // Publish delivers b to all members of all nodes except from, and replies with their number
 // (P-50). It replies when the log has brought the block back, so the answer comes after the
 // effect (P-84). While the node is partitioned, only our own members get the block.
+//
+// If too much is on its way, the block waits for its turn. Then [Room.Drop] can still free it (P-74).
 func (r *Room) Publish(from *hub.Member, b *hub.Block, reply func(n int)) {
-	own, wire := &pendingBlock{Block: b, from: from, since: time.Now(), reply: reply}, b.Wire()
-	l := r.live()
-	if l == nil {
+	own := &pendingBlock{Block: b, from: from, since: time.Now(), reply: reply}
+	switch l := r.live(); {
+	case l == nil:
 		r.publishLocally(own)
-		return
+	case len(r.queue) > 0 || r.publishing >= r.opts.underway():
+		b.Detach()
+		r.queue, r.queued[from] = append(r.queue, own), own
+	default:
+		l.publish(own)
 	}
+}
+
+// publish sends a block to the log of messages.
+func (l *link) publish(own *pendingBlock) {
+	r, wire := l.room, own.Wire()
 	r.count++
 	id := r.ownPrefix() + strconv.FormatUint(r.count, 36)
 	r.pending[id] = own
+	r.publishing += len(wire)
 	l.running.Go(func() {
 		_, err := l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
 		own.stored.Store(err == nil)
 	})
+}
+
+// publishQueued sends the blocks whose turn has come.
+func (r *Room) publishQueued() {
+	for l := r.live(); l != nil && len(r.queue) > 0 && r.publishing < r.opts.underway(); {
+		own := r.queue[0]
+		r.queue[0], r.queue = nil, r.queue[1:]
+		if delete(r.queued, own.from); own.Block == nil {
+			own.reply(0)
+		} else {
+			l.publish(own)
+		}
+	}
+}
+
+// arrived returns the block of ours with this ID, if there is one. It is no longer pending.
+func (r *Room) arrived(id string) *pendingBlock {
+	own := r.pending[id]
+	if own != nil {
+		delete(r.pending, id)
+		r.publishing -= len(own.Wire())
+		r.publishQueued()
+	}
+	return own
 }
 
 // checkMessages waits until this node has read the log of messages. If a block of ours was stored
@@ -71,8 +107,7 @@ func (l *link) checkMessages() error {
 	slices.Sort(stored)
 	r.opts.Do(func() {
 		for _, id := range stored {
-			if own := r.pending[id]; own != nil {
-				delete(r.pending, id)
+			if own := r.arrived(id); own != nil {
 				r.publishLocally(own)
 			}
 		}
@@ -92,11 +127,24 @@ func (r *Room) publishLocally(b *pendingBlock) {
 
 // publishPending delivers to our own members what was on its way when a link ended. Other
 // nodes may get it or not. If the log brings it later, our members are skipped.
+// The loop does not call it: all blocks at once would make slow readers of fast ones (P-71).
 func (r *Room) publishPending() {
-	pending := r.pending
-	r.pending = make(map[string]*pendingBlock)
-	for _, id := range slices.Sorted(maps.Keys(pending)) {
-		r.publishLocally(pending[id])
+	var left []*pendingBlock
+	r.opts.Do(func() {
+		for _, id := range slices.Sorted(maps.Keys(r.pending)) {
+			left = append(left, r.arrived(id))
+		}
+		left, r.queue = append(left, r.queue...), nil
+	})
+	for _, own := range left {
+		r.opts.DoInTurn(func() (size int) {
+			if delete(r.queued, own.from); own.Block == nil {
+				own.reply(0)
+				return 0
+			}
+			r.publishLocally(own)
+			return len(own.Wire())
+		})
 	}
 }
 
@@ -114,10 +162,9 @@ func (l *link) deliver(e Entry) (backlog int) {
 		r.history.Start(at.ID)
 	}
 	b, from, n := hub.NewBlock(e.Value, countLines(e.Value)), (*hub.Member)(nil), 0
-	own := r.pending[e.ID]
+	own := r.arrived(e.ID)
 	if own != nil {
 		b, from = own.Block, own.from
-		delete(r.pending, e.ID)
 	}
 	switch {
 	case len(e.Value) == 0: // see fill

@@ -172,7 +172,13 @@ func (l *link) release(name string, sequence uint64) {
 
 // Drop ends deliveries to m, so that nobody gets an acknowledgement for a private message to it
 // (P-11). Unlike [Room.Leave], which is still necessary, it may be called while m waits for a reply.
-func (r *Room) Drop(m *hub.Member) { r.hub.Leave(m) }
+// A block of m that waits for its turn is never sent.
+func (r *Room) Drop(m *hub.Member) {
+	r.hub.Leave(m)
+	if own := r.queued[m]; own != nil {
+		own.Block = nil
+	}
+}
 
 // Leave ends m's membership: nothing more is delivered to it. It replies when m's name is
 // free on all nodes (P-11).

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/url"
 	"os"
 	"regexp"
@@ -155,6 +156,15 @@ func (o *Options) ahead(log Log) int {
 		return gathered
 	}
 	return min(gathered, max(2, o.ReadAhead/o.MaxBlock/2))
+}
+
+// underway returns how many bytes may be on their way. It applies to each of three kinds: our
+// public messages, our private ones, and private ones of other nodes.
+func (o *Options) underway() int {
+	if o.ReadAhead == 0 {
+		return math.MaxInt
+	}
+	return max(o.ReadAhead/4, copies*o.MaxBlock)
 }
 
 // stream is what a log is called in NATS. Names are a key-value bucket there.

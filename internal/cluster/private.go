@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"strings"
 	"time"
 
 	"parley/internal/hub"
@@ -17,6 +18,9 @@ const (
 	// catchUpTime is how long the recipient's node waits until it has caught up with the
 	// sender's.
 	catchUpTime = time.Second
+	// copies is the memory of a private message on its way, as a multiple of its size. It is there
+	// as a block, as a string and as JSON, which may be twice as long.
+	copies = 4
 )
 
 // privateMessage is one on its way to another node.
@@ -30,9 +34,19 @@ type privateMessage struct {
 }
 
 // Whisper delivers b to the connection called name, on any node (P-51). The only error is
-// [hub.ErrNoRecipient]; it also stands for a missing answer.
+// [hub.ErrNoRecipient]; it also stands for a missing answer, and for too many messages on their
+// way to other nodes (P-74).
 func (r *Room) Whisper(name string, b *hub.Block, reply func(error)) {
-	r.whisper(name, b, false, reply)
+	size := copies * len(b.Wire())
+	if r.whispering+size > r.opts.underway() && !r.hub.Has(name) {
+		reply(hub.ErrNoRecipient)
+		return
+	}
+	r.whispering += size
+	r.whisper(name, b, false, func(err error) {
+		r.whispering -= size
+		reply(err)
+	})
 }
 
 // whisper tries once more if nobody has the name, unless settled is set. Before the
@@ -78,10 +92,13 @@ func (r *Room) whisper(name string, b *hub.Block, settled bool, reply func(error
 func (l *link) send(to identity, sent privateMessage) (delivered string, err error) {
 	stats := &l.room.Stats
 	stats.Private.Add(1)
-	question, _ := json.Marshal(sent) // strings and numbers can be encoded
+	var question strings.Builder
+	encoder := json.NewEncoder(&question)
+	encoder.SetEscapeHTML(false) // or each < takes six bytes
+	_ = encoder.Encode(sent)     // strings and numbers can be encoded
 	ctx, cancel := context.WithTimeout(l.ctx, answerTime)
 	defer cancel()
-	delivered, err = l.nats.Request(ctx, to.address(), string(question))
+	delivered, err = l.nats.Request(ctx, to.address(), question.String())
 	switch {
 	case delivered == nobody:
 		return "", ErrNobody

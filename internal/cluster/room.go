@@ -44,6 +44,11 @@ type Room struct {
 	pending map[string]*pendingBlock // our own blocks on their way through the log, by ID
 	count   uint64                   // of our own blocks so far
 	latest  time.Time                // of the entries delivered
+
+	publishing int                           // bytes in pending
+	queue      []*pendingBlock               // our own blocks that wait for room in pending, oldest first
+	queued     map[*hub.Member]*pendingBlock // the same, by sender
+	whispering int                           // bytes of memory for private messages on their way
 }
 
 // Open joins a cluster, or creates it if this is the first node. The error says what is
@@ -55,6 +60,7 @@ func Open(ctx context.Context, opts Options) (*Room, error) {
 		members: make(map[*hub.Member]*member),
 		conns:   make(map[uint64]*member),
 		pending: make(map[string]*pendingBlock),
+		queued:  make(map[*hub.Member]*pendingBlock),
 	}
 	r.self = identity{r.opts.Node, strconv.FormatInt(time.Now().UnixMicro(), 36)}
 	r.history = history.New(archive{r}, r.opts.Remember, r.opts.Memory, r.opts.Log)

@@ -38,6 +38,10 @@ func NewBlock(wire []byte, n int) *Block { return &Block{wire: wire, n: n} }
 // Wire returns all lines, each with its LF.
 func (b *Block) Wire() []byte { return b.wire }
 
+// Detach copies the lines of a block that nobody has received yet. Then a block that waits
+// does not hold the lines of others in the same array.
+func (b *Block) Detach() { b.wire = bytes.Clone(b.wire) }
+
 // Len returns the number of lines.
 func (b *Block) Len() int { return b.n }
 
