@@ -140,37 +140,6 @@ func (l *Life) listen(now time.Time) {
 	}
 }
 
-// account reports the memory held for this peer to Memory.
-func (l *Life) account() {
-	inbox, waiting := l.alone()
-	if held := inbox + waiting; held != l.reported {
-		l.limits.Memory.add(held - l.reported)
-		l.reported = held
-	}
-}
-
-// alone returns the memory that is held for this peer and no other.
-func (l *Life) alone() (inbox, waiting int) {
-	if l.state == Gone {
-		return 0, 0
-	}
-	waiting = l.out.held + l.lines.Held()
-	if l.state == Full || l.state == Asking && len(l.lines.Rest()) > 0 {
-		waiting += l.limits.Transport
-	}
-	if l.state == Asking {
-		waiting += l.question
-	}
-	return l.aside, waiting
-}
-
-func (l *Life) holds() (inbox, waiting int) {
-	inbox, waiting = l.alone()
-	return inbox, waiting + l.out.part(l.limits.Memory)
-}
-
-func (*Life) trimInbox(int) (dropped int) { return 0 }
-
 // gone enters the last state.
 func (l *Life) gone() {
 	l.state = Gone

@@ -74,3 +74,50 @@ func (m *Memory) unshare(answer []byte) {
 		m.add(-cap(answer))
 	}
 }
+
+// account reports the memory held for this peer to Memory.
+func (l *Life) account() {
+	inbox, waiting := l.alone()
+	if held := inbox + waiting + l.sending(); held != l.reported {
+		l.limits.Memory.add(held - l.reported)
+		l.reported = held
+	}
+}
+
+// alone returns the memory that is held for this peer and no other.
+func (l *Life) alone() (inbox, waiting int) {
+	if l.state == Gone {
+		return 0, 0
+	}
+	waiting = l.out.held + l.lines.Held()
+	if l.linesWait() {
+		waiting += l.limits.Transport
+	}
+	if l.state == Asking {
+		waiting += l.question
+	}
+	return l.aside, waiting
+}
+
+func (l *Life) linesWait() bool {
+	return l.state == Full || l.state == Asking && len(l.lines.Rest()) > 0
+}
+
+// maxSending is the most memory for copies of the output in one write. All connections that make
+// such copies fit into the limit with it.
+const maxSending = 32 << 10
+
+// sending returns the memory for the connection's two copies of the output that it sends.
+func (l *Life) sending() int {
+	if l.wrote.IsZero() || l.linesWait() { // then all of Transport counts
+		return 0
+	}
+	return min(2*l.out.waiting, l.limits.Transport, maxSending)
+}
+
+func (l *Life) holds() (inbox, waiting int) {
+	inbox, waiting = l.alone()
+	return inbox, waiting + l.out.part(l.limits.Memory)
+}
+
+func (*Life) trimInbox(int) (dropped int) { return 0 }

@@ -325,6 +325,33 @@ func TestTransportCounts(t *testing.T) {
 	}
 }
 
+// A connection copies the output that it sends, even if that is a public message. Inboxes make room
+// for these copies, because they say nothing about how fast a peer reads.
+//
+// Rules: P-74
+func TestCopiesOfOutputCount(t *testing.T) {
+	const limit, readers, size = 100 << 10, 40, 1000
+	r := newRoom(t)
+	r.opts.SpamRate, r.opts.Transport = 0, 32<<10
+	m := r.limitMemory(limit)
+	talker, line := r.join(), "msg "+strings.Repeat("x", size)+"\n"
+	r.join().expect("sync\n", "modeok")
+	for range 50 {
+		talker.expect(line, "msgok 1")
+	}
+	var busy []*peer
+	for range readers {
+		busy = append(busy, r.join())
+	}
+	talker.send(line)
+	for _, p := range busy {
+		p.Wrote(r.now, 0) // its write has begun
+	}
+	if relief := r.relieve(); relief.Dropped == 0 || relief.Disconnected > 0 || m.Held() < 2*size*readers {
+		t.Errorf("%+v, and %d bytes are held", relief, m.Held())
+	}
+}
+
 // The text of a command counts while it waits for the history or the cluster.
 //
 // Rules: P-74

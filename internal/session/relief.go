@@ -16,6 +16,8 @@ type Relief struct {
 type Holder interface {
 	// holds returns the bytes of the inbox, and those of all waiting input and output.
 	holds() (inbox, waiting int)
+	// sending returns the bytes of the present write. Fast peers need them too.
+	sending() int
 	// trimInbox reduces the inbox to size bytes and returns how many messages it
 	// dropped.
 	trimInbox(size int) (dropped int)
@@ -31,8 +33,8 @@ type holding struct {
 // Relieve reduces the memory of sessions to an eighth below the limit, if it is above
 // the limit. First the largest inboxes lose their oldest messages. Then the sessions
 // with the largest outboxes are disconnected (P-74). Inboxes and outboxes have one half
-// of the limit each, so a flood of one kind does not displace the other. sessions must
-// hold all sessions.
+// each of what writes leave of the limit, so a flood of one kind does not displace the other.
+// sessions must hold all sessions.
 func (m *Memory) Relieve(now time.Time, sessions []Holder) (r Relief) {
 	for held := m.held; held > m.limit; {
 		step := m.relieve(now, sessions)
@@ -49,16 +51,17 @@ func (m *Memory) Relieve(now time.Time, sessions []Holder) (r Relief) {
 
 func (m *Memory) relieve(now time.Time, sessions []Holder) (r Relief) {
 	goal := m.limit - m.limit/8
-	half := goal / 2
 	holdings := make([]holding, 0, len(sessions))
-	var inboxes, outboxes int
+	var inboxes, outboxes, sending int
 	for _, s := range sessions {
 		h := holding{Holder: s}
 		h.inbox, h.waiting = s.holds()
 		inboxes += h.inbox
 		outboxes += h.waiting
+		sending += s.sending()
 		holdings = append(holdings, h)
 	}
+	half := max(goal-sending, 0) / 2
 	if excess := min(m.held-goal, inboxes-half); excess > 0 {
 		level := levelWithout(excess, holdings)
 		for _, h := range holdings {
