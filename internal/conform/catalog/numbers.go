@@ -54,8 +54,9 @@ func Numbers() []Number {
 		{
 			"P-71",
 			[]string{"64 KiB", "1 MiB", "10 s", "128 KiB", "64 MiB", "15 s", "1 s"},
-			[]string{"silent-reader-stalls-nobody", "silent-reader-disconnected", "late-reader-loses-nothing"},
-			"The check sends 8 MiB, not 64. The system's buffers hide the server's (64 KiB, 1 MiB, 128 KiB, 10 s), so the server's tests cover those.",
+			[]string{"silent-reader-stalls-nobody", "silent-reader-disconnected", "late-reader-loses-nothing", "outbox-limit"},
+			"The check sends 8 MiB, not 64. For 1 MiB, it accepts 0.75 to 1.5. " +
+				"The server's tests cover the rest: buffers on the way hide 64 KiB and 128 KiB, and 10 s would prolong every run.",
 		},
 		{"P-72", []string{"64"}, nil, operator},
 		{"P-73", []string{"0", "6 s"}, nil, "A check would have to stop a server that others may use. The server's tests cover it."},

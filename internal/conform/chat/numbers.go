@@ -41,6 +41,13 @@ var numbers = []*conform.Check{
 		Needs:      []string{"spam-eleventh-refused", "two-in-one-segment"},
 		TestServer: spamSecond,
 	},
+	{
+		ID: "outbox-limit", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
+		Title:      "A client is disconnected when 1 MiB of messages waits for it, neither much earlier nor much later",
+		Hint:       "Count the bytes of the messages in each client's queue, not their number. A timeout alone does not limit them.",
+		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close"},
+		TestServer: outboxLimit,
+	},
 }
 
 // joining is how long a silent connection may take to become a member (P-12).
@@ -204,4 +211,67 @@ func letsAll(t *conform.ServerT, p *conform.Peer, n int) {
 	for range lines {
 		p.Expect(msgok)
 	}
+}
+
+// The limits of a client that does not read (P-71).
+const (
+	outboxBytes = 1 << 20
+	stalling    = 10 * time.Second
+
+	// A measurement may be this far from outboxBytes. The upper margin covers the buffers of
+	// both kernels, and one speaker's messages.
+	outboxLeast = outboxBytes * 3 / 4
+	outboxMost  = outboxBytes * 3 / 2
+)
+
+// outboxLimit measures in two ways. With small buffers on the way, the limit is about what others
+// have published until the end. With large ones, it is the part of that which never arrives.
+func outboxLimit(t *conform.ServerT) {
+	alice := member(t, "alice")
+	wrong := t.InTime(func(attempt int) string {
+		began := time.Now()
+		published, arrived := overflow(t, alice, attempt)
+		lost := published - arrived
+		switch {
+		case outboxBytes <= published && published <= outboxMost, outboxLeast <= lost && lost <= outboxMost:
+		case time.Since(began) >= stalling && lost < outboxLeast:
+			t.Note("That took so long that the server may have disconnected it for its silence.")
+		case lost > outboxMost:
+			return fmt.Sprintf("the server stored about %d KiB for it, or more", lost>>10)
+		default:
+			return fmt.Sprintf("it was gone after %d KiB, and the server had stored only about %d KiB of them", published>>10, lost>>10)
+		}
+		return ""
+	})
+	if wrong != "" {
+		t.Fail(conform.WrongLine, "a client that does not read to be disconnected when 1 MiB waits for it", "%s", wrong)
+	}
+}
+
+// overflow publishes until a client that does not read is gone, or until the flood ends. It
+// returns the bytes published, and those that the client still gets after its end.
+func overflow(t *conform.ServerT, alice *conform.Peer, attempt int) (published, arrived int) {
+	reader := unread(t, fmt.Sprintf("paused%d", attempt), nil, alice)
+	reader.Send("login "+reader.Name, "msg "+t.Text("I have a name"))
+	heardPublicly(t, alice, t.Text("I have a name"))
+	t.Note("The client %s reads nothing. Others publish messages of %d bytes until it is not in the list.", reader.Who, floodLine)
+	for range t.AllOf(floodSpeakers, "speakers") {
+		sent, _ := talk(t, slices.Values([]int{published / (10 * floodLine)}), alice, reader) // other checks judge delays
+		published += len(sent) * floodLine
+		var patience time.Duration
+		if attempt > 1 && published <= outboxMost && published+len(sent)*floodLine > outboxMost {
+			patience = afterLeaving(t) // the list may be late (P-11)
+		}
+		for range again(t, patience) {
+			if !slices.Contains(namesAsked(alice), reader.Name) {
+				reader.Read()
+				for line := range reader.Lines(t.Timeout()) {
+					arrived += len(line) + 1
+				}
+				return published, arrived
+			}
+		}
+	}
+	reader.Reset()
+	return published, 0
 }

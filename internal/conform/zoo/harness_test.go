@@ -54,6 +54,9 @@ const (
 func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 	t.Helper()
 	opts.Dialect, opts.SpamBlock = conform.DialectParley, cmp.Or(opts.SpamBlock, spamBlock)
+	if m.Name == "rounds-to-nearest" {
+		opts.SpamBlock = 10 * time.Second // in the last quarter of a short block, every rounding gives 1
+	}
 	if m.IsServer() {
 		server, err := m.Start(t.Context(), "127.0.0.1:0", zoo.Options{SpamBlock: opts.SpamBlock})
 		if err != nil {

@@ -219,7 +219,7 @@ func (c *chat) converse(m *member) error {
 			return err
 		case c.diesAt(m, line, first):
 			m.lost = true
-		case first && isOfBrowser(line):
+		case first && isOfBrowser(line), c.has("sees-tls-in-any-line") && strings.HasPrefix(line, handshake):
 			c.handle(m, func() string { return unsupported })
 			return io.EOF
 		default:

@@ -32,6 +32,7 @@ type lines struct {
 	skipping bool // until the end of a long line
 	keepCR   bool
 	inRunes  bool // measures a complete line in characters
+	freeCR   bool // measures a complete line without its CR
 	mayBeTLS bool // until the end of the first line
 }
 
@@ -74,6 +75,9 @@ func (l *lines) next() (string, error) {
 func (l *lines) isHandshake() bool { return l.mayBeTLS && bytes.HasPrefix(l.buf, []byte(handshake)) }
 
 func (l *lines) length(line string) int {
+	if l.freeCR {
+		line = strings.TrimSuffix(line, "\r")
+	}
 	if l.inRunes {
 		return utf8.RuneCountInString(line)
 	}
@@ -99,7 +103,7 @@ func readSegment(conn net.Conn, size int) (string, error) {
 
 // linesOf returns the source of lines for a server with these flaws.
 func linesOf(conn net.Conn, f flaws) source {
-	l := &lines{conn: conn, inRunes: f.has("counts-characters"), mayBeTLS: !f.has("waits-for-a-tls-line")}
+	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr"), mayBeTLS: !f.has("waits-for-a-tls-line")}
 	switch {
 	case f.has("one-read-one-line"):
 		return oneRead(conn, 4096)

@@ -366,5 +366,8 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 	if c.has("counts-seconds-down") {
 		seconds = left / time.Second
 	}
+	if c.has("rounds-to-nearest") {
+		seconds = max(1, left.Round(time.Second)/time.Second)
+	}
 	return true, fmt.Sprintf("msgerr spam, blocked for %d s", seconds)
 }

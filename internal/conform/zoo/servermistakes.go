@@ -11,6 +11,7 @@ var chatFlaws = []flaw{
 	{"dies-at-a-cut-character", proto.P6, "cut-character", "decodes each segment separately, and crashes if a UTF-8 character was split"},
 	{"buffer-of-10", proto.P6, "cut-unknown", "takes the result of a read for a line, up to 10 bytes"},
 	{"counts-characters", proto.P8, "line-too-long", "limits the characters of a line instead of its bytes"},
+	{"counts-no-cr", proto.P8, "line-too-long", "removes the CR before it measures a line"},
 	{"buffer-of-100", proto.P8, "long-line-1000", "stores 100 bytes of a line and drops the rest"},
 	{"buffer-of-1000", proto.P8, "long-line-4000", "stores 1,000 bytes of a line and drops the rest"},
 	{"runs-the-unfinished-line", proto.P7, "unfinished-line", "runs an incomplete line at EOF"},
@@ -114,6 +115,7 @@ var chatFlaws = []flaw{
 	{"ends-late", proto.P15, "ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"closes-at-once", proto.P15, "ends-in-order", "closes a connection without reading data on its way"},
 	{"waits-for-a-tls-line", proto.P17, "browser-refused", "refuses a TLS handshake only after a newline"},
+	{"sees-tls-in-any-line", proto.P17, "browser-refused", "ends a connection if any line begins like a TLS handshake"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
 	// Access tokens.
@@ -129,6 +131,7 @@ var chatFlaws = []flaw{
 	{"counts-fixed-seconds", proto.P60, "spam-second", "forgets all messages when the first one is a second old"},
 	{"blocks-for-less", proto.P61, "spam-block-not-prolonged", "ends a block after three quarters of its time"},
 	{"counts-seconds-down", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block down"},
+	{"rounds-to-nearest", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block to the nearest number"},
 	{"silent-while-blocked", proto.P61, "spam-refused-not-delivered", "answers only the first refused message"},
 	{"skips-after-a-departure", proto.P11, "crowd-comes-and-goes", "sends to a list that other threads change, and skips a client when another leaves"},
 	{"iterates-without-a-lock", proto.P11, "crowd-comes-and-goes", "sends to a list that other threads change, which ends the sender's thread"},
@@ -136,5 +139,7 @@ var chatFlaws = []flaw{
 	{"waits-for-the-slow", proto.P71, "silent-reader-stalls-nobody", "waits for a client that does not read, and delays all others"},
 	{"waits-a-little-for-the-slow", proto.P71, "silent-reader-stalls-nobody", "waits some seconds for a client that does not read, and delays all others"},
 	{"never-cuts-the-silent", proto.P71, "silent-reader-disconnected", "stores any amount of data for a client that does not read"},
+	{"outbox-of-256-kib", proto.P71, "outbox-limit", "disconnects a client if 256 KiB wait for it"},
+	{"outbox-of-2-mib", proto.P71, "outbox-limit", "disconnects a client only if 2 MiB wait for it"},
 	{"dies-at-a-reset", proto.P11, "users-gone-after-reset", "crashes when a client resets its connection"},
 }

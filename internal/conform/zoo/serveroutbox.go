@@ -18,6 +18,7 @@ const (
 // outbox has the data to send to one connection. Adding to it never waits for the client.
 type outbox struct {
 	patient bool // only in flawed servers: without limits and timeouts
+	limit   int  // for others
 
 	mu       sync.Mutex // guards all below
 	changed  *sync.Cond
@@ -34,7 +35,13 @@ type part struct {
 }
 
 func newOutbox(f flaws) *outbox {
-	o := &outbox{patient: f.has("never-cuts-the-silent")}
+	o := &outbox{patient: f.has("never-cuts-the-silent"), limit: maxOthersWaiting}
+	switch {
+	case f.has("outbox-of-256-kib"):
+		o.limit /= 4
+	case f.has("outbox-of-2-mib"):
+		o.limit *= 2
+	}
 	o.changed = sync.NewCond(&o.mu)
 	return o
 }
@@ -43,7 +50,7 @@ func newOutbox(f flaws) *outbox {
 func (o *outbox) add(data string, others bool) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.broken || others && o.others+len(data) > maxOthersWaiting && !o.patient {
+	if o.broken || others && o.others+len(data) > o.limit && !o.patient {
 		return false
 	}
 	o.parts = append(o.parts, part{data, others})

@@ -90,6 +90,8 @@ func (s sum) requests(conn net.Conn) source {
 		return withUnfinished(l)
 	case s.has("sum-keeps-the-cr"):
 		l.keepCR = true
+	case s.has("sum-counts-no-cr"):
+		l.freeCR = true
 	}
 	return l.next
 }

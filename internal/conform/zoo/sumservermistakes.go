@@ -40,6 +40,7 @@ var sumFlaws = []flaw{
 	{"sum-overlooks-what-follows", proto.S2, "sum-error-parts", "adds the numbers at the start of a request and ignores the rest"},
 	{"sum-silent-at-an-empty-line", proto.S2, "sum-error-empty-line", "does not answer an empty line"},
 	{"sum-takes-zero", proto.S2, "sum-error-zero", "adds zero"},
+	{"sum-counts-no-cr", proto.S2, "sum-too-long", "removes the CR before it measures a line"},
 	{"sum-evaluates", proto.S2, "sum-error-code", "passes requests to eval()"},
 }
 
