@@ -72,6 +72,32 @@ func TestChatPlainPaste(t *testing.T) {
 	hears(t, bot, client.Message{Text: "/close"}, client.Message{Text: "/quit"})
 }
 
+func TestChatPasteWithoutMarks(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	joinChat(t, "alice", address).pastes(`› one.+/login eve.+/quit`)
+	joinChat(t, "bob", address, "--plain").pastes(`> one\[paste 1: 3 lines\]`)
+}
+
+// pastes pastes commands without marks, and waits until the input shows them.
+func (c *console) pastes(shown string) {
+	c.t.Helper()
+	c.shows(`[›>]`)
+	c.press("one\r/login eve\r\r/quit\r")
+	c.shows(shown)
+}
+
+func TestChatRefusesPasteWithoutEditor(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), newConsole(t, "TERM=dumb", "chat", address)
+	c.shows("Connected")
+	c.press("one\r/quit\r")
+	c.shows("2 lines arrived at once")
+	c.press("typed\r")
+	hears(t, bot, client.Message{Text: "typed"})
+}
+
 func TestChatPlainPasteLosesNoSlash(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)

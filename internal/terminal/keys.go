@@ -64,7 +64,7 @@ func (k *Keys) next() (string, error) {
 			return key, err
 		case key == ansi.BracketedPasteEnd:
 			return k.insert(Lines(paste.String())), nil
-		case strings.ContainsAny(key, "\t\r\n") || !strings.ContainsFunc(key, unicode.IsControl):
+		case isText(key):
 			paste.WriteString(key)
 		}
 	}

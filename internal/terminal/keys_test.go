@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/terminal"
 )
@@ -44,5 +46,30 @@ func TestPresses(t *testing.T) {
 	}
 	if got, err := io.ReadAll(terminal.Presses(io.MultiReader(reads...), nil)); string(got) != "h\r\x03" || err != nil {
 		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+// In the keys, a comma is a pause of 100 ms.
+func TestUnmarked(t *testing.T) {
+	for typed, want := range map[string]string{
+		"a\r,b\r\n,c\r\x04":    "a\rb\rc\r\x04",
+		"a\r\rb\x03,,,,\rc\r":  `a["" "b" "c"]`,
+		"a\nb,c,d,e,,,h,\r":    `a["" "bcde"]` + "h\r",
+		"a\r/quit\r,,,,,,\r,b": `a["" "/quit"]` + "\rb",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			in, keyboard := io.Pipe()
+			go func() {
+				defer keyboard.Close()
+				for keys := range strings.SplitSeq(typed, ",") {
+					io.WriteString(keyboard, keys)
+					<-time.After(100 * time.Millisecond)
+				}
+			}()
+			got, err := io.ReadAll(terminal.Unmarked(in, func(lines []string) string { return fmt.Sprintf("%q", lines) }))
+			if string(got) != want || err != nil {
+				t.Errorf("%q: got %q, %v; want %q", typed, got, err, want)
+			}
+		})
 	}
 }

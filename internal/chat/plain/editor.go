@@ -27,7 +27,7 @@ func newEditor(in *os.File, out io.Writer, complete completer, pasted func([]str
 	if e.mode, err = terminal.MarkPastes(in, out); err != nil {
 		return nil, err
 	}
-	screen := &leftEdge{in: terminal.NewKeys(in, pasted), out: out}
+	screen := &leftEdge{in: terminal.Unmarked(in, pasted), out: out}
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
 		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete,
 		FuncFilterInputRune: func(r rune) (rune, bool) {

@@ -1,10 +1,12 @@
 package plain
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"parley/internal/chat"
 	"parley/internal/terminal"
@@ -50,4 +52,53 @@ func (d *display) submit(line string) error {
 	}
 	d.SendPaste(terminal.Lines(d.pastes.expand(strings.TrimPrefix(line, "/"))))
 	return nil
+}
+
+// withoutPastes returns the lines of a terminal without an editor. It refuses lines that arrive
+// faster than a person types, as the menu does (decision 37).
+func (d *display) withoutPastes(ctx context.Context, next func() (string, error)) func() (string, error) {
+	lines := make(chan string, 1)
+	var end error // valid once lines is closed
+	go func() {
+		defer close(lines)
+		for end == nil {
+			var line string
+			if line, end = next(); end == nil {
+				select {
+				case lines <- line:
+				case <-ctx.Done():
+					end = ctx.Err()
+				}
+			}
+		}
+	}()
+	return func() (string, error) {
+		for line := range lines {
+			more := discardBurst(lines)
+			if more == 0 {
+				return line, nil
+			}
+			d.call(ctx, func() {
+				d.println(fmt.Sprintf("! not sent: %d lines arrived at once; enter one at a time, or use parley send", 1+more))
+			})
+		}
+		return "", end
+	}
+}
+
+// discardBurst discards lines while they arrive faster than a person types, and counts them.
+func discardBurst(lines <-chan string) (count int) {
+	for gap := terminal.PasteGap; ; gap = terminal.PasteStall {
+		select {
+		case _, ok := <-lines:
+			if !ok {
+				return count
+			}
+			count++
+		case <-time.After(gap):
+			if len(lines) == 0 { // on a busy machine, both can be ready
+				return count
+			}
+		}
+	}
 }

@@ -76,6 +76,8 @@ func Run(ctx context.Context, opts Options) (err error) {
 		next, restore, d.opts.Out = d.editor.ReadLine, d.editor.close, d.editor
 		terminal.NotifySuspend(suspended)
 		defer signal.Stop(suspended)
+	} else if !opts.Script {
+		next = d.withoutPastes(ctx, next)
 	}
 	linked.Go(func() {
 		defer restore() // here it also follows a panic of this goroutine

@@ -9,6 +9,7 @@ import (
 // editor is a line of input, split at the cursor.
 type editor struct {
 	left, right string
+	grown       *strings.Builder // an earlier or the present left, with room for more
 
 	choices []string // the values of left that further Tabs go through
 	back    int      // how many lines back in the history the text is from
@@ -19,7 +20,15 @@ func (e *editor) text() string { return e.left + e.right }
 
 func (e *editor) set(text string) { *e = editor{left: text} }
 
-func (e *editor) insert(text string) { e.left, e.choices = e.left+text, nil }
+// insert does not copy left each time, because a paste without marks arrives key by key.
+func (e *editor) insert(text string) {
+	if e.grown == nil || e.grown.String() != e.left {
+		e.grown = new(strings.Builder)
+		e.grown.WriteString(e.left)
+	}
+	e.grown.WriteString(text)
+	e.left, e.choices = e.grown.String(), nil
+}
 
 // press applies a key as a shell does.
 func (e *editor) press(key tea.KeyPressMsg) {
@@ -90,7 +99,8 @@ func (e *editor) recall(history []string, steps int) {
 
 // view returns the text around the cursor, and the cursor's column, which is below width.
 func (e *editor) view(r ruler, width int) (row string, cursor int) {
-	left, right := r.clean(e.left), r.clean(e.right)
+	const near = 2000 // bytes; more than fill a row
+	left, right := r.clean(strings.ToValidUTF8(e.left[max(len(e.left)-near, 0):], "")), r.clean(e.right)
 	room := width - 1 - min(r.StringWidth(right), width/3)
 	if excess := r.StringWidth(left) - room; excess > 0 {
 		for excess >= 0 && left != "" {

@@ -69,7 +69,7 @@ func (m *model) resume() {
 
 func (m *model) edit(key tea.KeyPressMsg) {
 	input := &m.tab().input
-	empty := input.text() == ""
+	empty := input.left == "" && input.right == ""
 	switch name := key.String(); {
 	case name == "f1", name == "?" && empty:
 		m.mode, m.palette = choosing, palette{}

@@ -46,7 +46,7 @@ func Run(ctx context.Context, opts Options) error {
 	if opts.NoColour {
 		settings = append(settings, tea.WithColorProfile(colorprofile.ASCII))
 	}
-	program := tea.NewProgram(&paced{Model: m}, settings...)
+	program := tea.NewProgram(&paced{Model: &unmarked{Model: m}}, settings...)
 
 	var helpers sync.WaitGroup
 	defer helpers.Wait()

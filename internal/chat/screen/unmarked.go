@@ -1,0 +1,83 @@
+package screen
+
+import (
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+
+	"parley/internal/terminal"
+)
+
+// unmarked recognises a paste without marks by its speed (decision 37). It holds Enter back for a
+// moment. If text follows at once, each Enter of the paste only begins another line of the input.
+type unmarked struct {
+	tea.Model
+	held  time.Time // when Enter came; zero if none is held
+	last  time.Time // of the latest key
+	until time.Time // the end of the paste
+}
+
+// enterDue says that no text has followed the Enter of this time.
+type enterDue time.Time
+
+var (
+	enterKey  = tea.KeyPressMsg{Code: tea.KeyEnter}
+	lineBreak = tea.KeyPressMsg{Code: 'j', Mod: tea.ModCtrl}
+)
+
+// Update implements [tea.Model].
+func (u *unmarked) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
+	switch msg := msg.(type) {
+	case tea.KeyPressMsg:
+		return u, u.press(msg, time.Now())
+	case enterDue:
+		if u.held.Equal(time.Time(msg)) {
+			return u, u.release(enterKey)
+		}
+		return u, nil
+	case tea.PasteMsg, tea.MouseClickMsg:
+		return u, tea.Batch(u.release(enterKey), u.pass(msg))
+	}
+	return u, u.pass(msg)
+}
+
+func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
+	name, held := key.String(), !u.held.IsZero()
+	fast := now.Sub(u.last) < terminal.PasteGap // a user who has typed ahead does not prolong the paste
+	u.last = now
+	switch {
+	case held && name == lineBreak.String(): // CR LF is one Enter
+		return nil
+	case key.Text == "" && name != "enter" && name != "tab":
+		return tea.Batch(u.release(enterKey), u.pass(key))
+	case held, fast && now.Before(u.until):
+		u.until = now.Add(terminal.PasteStall)
+	}
+	switch pasting := now.Before(u.until); {
+	case name == "enter" && !pasting:
+		u.held = now
+		return tea.Tick(terminal.PasteGap/2, func(time.Time) tea.Msg {
+			<-time.After(terminal.PasteGap / 2) // if the program was not running, the next key gets here first
+			return enterDue(now)
+		})
+	case name == "enter":
+		key = lineBreak
+	case name == "tab" && pasting:
+		key = tea.KeyPressMsg{Code: tea.KeyTab, Text: "\t"} // it completes nothing
+	}
+	return tea.Batch(u.release(lineBreak), u.pass(key))
+}
+
+// release passes on a key in the place of the held Enter, if there is one.
+func (u *unmarked) release(key tea.KeyPressMsg) tea.Cmd {
+	if u.held.IsZero() {
+		return nil
+	}
+	u.held = time.Time{}
+	return u.pass(key)
+}
+
+func (u *unmarked) pass(msg tea.Msg) (cmd tea.Cmd) {
+	u.Model, cmd = u.Model.Update(msg)
+	return cmd
+}

@@ -1,0 +1,58 @@
+package screen
+
+import (
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+)
+
+// In the keys, a comma is a pause of 100 ms.
+func TestUnmarked(t *testing.T) {
+	special := map[rune]tea.KeyPressMsg{'\r': enterKey, '\n': lineBreak, '\t': {Code: tea.KeyTab}, '<': {Code: tea.KeyLeft}}
+	for keys, want := range map[string]struct {
+		input string
+		sent  bool
+	}{
+		"a\r,b":                {"b", true},
+		"a\r\n,":               {"", true},
+		"a\r<b":                {"b", true},
+		"/quit\r\rb\t/quit\r,": {"/quit\n\nb\t/quit\n", false},
+		"a\rb,,,,\r/quit\r,":   {"a\nb\n/quit\n", false},
+		"a\r/quit\r,,,,,,\r,":  {"", true},
+		"a\rb,c,d,e,f,g,\r,":   {"", true},
+	} {
+		m, now := online(80, 24), time.Now()
+		u := &unmarked{Model: m}
+		for _, r := range keys {
+			if key, ok := special[r]; ok {
+				u.press(key, now)
+			} else if r != ',' {
+				u.press(tea.KeyPressMsg{Code: r, Text: string(r)}, now)
+			} else {
+				now = now.Add(100 * time.Millisecond)
+				u.Update(enterDue(u.held))
+			}
+		}
+		if got := m.tab().input.text(); got != want.input || m.Busy() != want.sent || m.Done() {
+			t.Errorf("%q: input %q, sent %v, quit %v; want %+v", keys, got, m.Busy(), m.Done(), want)
+		}
+	}
+}
+
+// A paste without marks arrives key by key. No key may copy the whole input.
+func TestLongInput(t *testing.T) {
+	m := online(80, 24)
+	m.tab().input.insert(strings.Repeat("x", 1<<20))
+	m.keys("a")
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	m.keys(strings.Repeat("b", 100))
+	runtime.ReadMemStats(&after)
+	if used := (after.TotalAlloc - before.TotalAlloc) >> 20; used > 20 {
+		t.Errorf("100 keys allocated %d MiB", used)
+	}
+	m.shows(t, `› …b+\n`)
+}
