@@ -14,7 +14,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"parley/internal/access"
 	"parley/internal/control"
 	"parley/proto"
 )
@@ -36,6 +35,7 @@ type adminFlags struct {
 func newAdmin(w world) *cobra.Command {
 	f := &adminFlags{w: w, forms: forms[control.Reply]{{
 		flag: "json", usage: "write the result as JSON",
+		kind:   `\{(\}|"(error|warning|sessions|bans|level|applied|unchanged|needs_restart)":)`,
 		encode: func(r control.Reply, to io.Writer) error { return json.NewEncoder(to).Encode(r) },
 	}}}
 	kick := f.command("kick TARGET", "Disconnect a name, an address or a network", " mallory --reason spam", printExpelled)
@@ -78,24 +78,12 @@ func (f *adminFlags) command(use, short, example string, show func(io.Writer, co
 			if err := f.read(name, args); err != nil {
 				return usageError{err}
 			}
-			if to := string(f.forms[0].to); storesBans(to) {
-				return usagef("--json %s would overwrite the bans of a server; name another file", to)
-			}
 			return f.ask(cmd.Context(), show)
 		},
 	}
 	cmd.Flags().StringVar(&f.socket, "control", "", "socket `file` of the server")
 	f.forms.register(cmd.Flags())
 	return cmd
-}
-
-// storesBans reports whether a file is one of parley serve --bans.
-func storesBans(file string) bool {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	_, err := access.OpenBans(file)
-	return err == nil
 }
 
 // read completes the request.

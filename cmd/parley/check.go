@@ -80,10 +80,10 @@ func kindsOfProgram() (names []string) {
 func newCheckFlags() *checkFlags {
 	return &checkFlags{
 		forms: forms[*report.Report]{
-			{flag: "html", usage: "write the report as a page with diagrams", encode: (*report.Report).WriteHTML},
-			{flag: "json", usage: "write the report as JSON", encode: (*report.Report).WriteJSON},
-			{flag: "junit", usage: "write the report as JUnit XML", encode: (*report.Report).WriteJUnit},
-			{flag: "gradescope", usage: "write the report as Gradescope's results.json", encode: (*report.Report).WriteGradescope},
+			{flag: "html", usage: "write the report as a page with diagrams", kind: `(?s)<!DOCTYPE.*<title>parley check`, encode: (*report.Report).WriteHTML},
+			{flag: "json", usage: "write the report as JSON", kind: `\{\s*"target":.*\s*"address":`, encode: (*report.Report).WriteJSON},
+			{flag: "junit", usage: "write the report as JUnit XML", kind: `(?s)<.*<testsuite name="parley check`, encode: (*report.Report).WriteJUnit},
+			{flag: "gradescope", usage: "write the report as Gradescope's results.json", kind: gradescopeKind, encode: (*report.Report).WriteGradescope},
 		},
 		dialect: choice{string(conform.DialectCourse), []string{string(conform.DialectCourse), string(conform.DialectParley)}},
 		detail:  choice{string(report.Full), report.Details()},

@@ -73,7 +73,7 @@ func hasStep(kind conform.Target, step int) bool {
 
 func newCheckList(w world) *cobra.Command {
 	f := newListFlags()
-	formats := forms[[]listing]{{flag: "json", usage: "write the list as JSON", encode: encodeListings}}
+	formats := forms[[]listing]{{flag: "json", usage: "write the list as JSON", kind: `\[\s*(\]|\{\s*"id":.*\s*"target":)`, encode: encodeListings}}
 	cmd := &cobra.Command{
 		Use:   "list [server|client|sum-server|sum-client]",
 		Short: "List all checks with their rules, steps and points",

@@ -35,7 +35,11 @@ them to FILE, by default chat.pcapng.`,
 			if _, err := os.Stat(name); err == nil && len(args) == 0 { // it may be the student's own recording
 				return usagef("%s exists already; name the file to write", name)
 			}
-			file, err := destination(name).create(false)
+			var to destination
+			if err := (outputFlag{&to, captureKind}).Set(name); err != nil {
+				return err
+			}
+			file, err := to.create(false)
 			if err != nil {
 				return err
 			}

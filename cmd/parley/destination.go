@@ -1,41 +1,70 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"parley/internal/history"
 )
 
-// destination is a flag that says where to write something.
+// destination says where to write something.
 type destination string
 
 const standardOutput = "-"
 
-func (d *destination) Set(text string) error {
-	if text == "" || strings.HasPrefix(text, "--") {
-		return errors.New("the name is missing")
+// kind is a regular expression for the beginning of all files that one flag writes.
+type kind string
+
+// The kinds that several commands write.
+const (
+	captureKind    kind = `\n\r\r\n` // the first block of pcapng
+	gradescopeKind kind = `\{\s*"(score|execution_time|output|tests)":`
+)
+
+// matches reports whether writing a file would replace nothing, or only an earlier one of this kind.
+func (k kind) matches(name string) bool {
+	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
+		return true
 	}
-	*d = destination(text)
+	file, err := os.Open(name)
+	if err != nil {
+		return true // creating it shows what is wrong
+	}
+	defer file.Close()
+	head, _ := io.ReadAll(io.LimitReader(file, 512))
+	return regexp.MustCompile(`^(\s*$|` + string(k) + `)`).Match(head)
+}
+
+// outputFlag sets a destination. It refuses the files of other kinds, because users take --json
+// for a switch, and write the name of their program or data after it.
+type outputFlag struct {
+	to   *destination
+	kind kind
+}
+
+func (o outputFlag) Set(name string) error {
+	switch {
+	case name == standardOutput:
+	case name == "" || strings.HasPrefix(name, "--"):
+		return errors.New("the name is missing")
+	case history.Owns(name): // some of its files may be empty or missing
+		return usagef("writing to %s would overwrite a history; name another file", name)
+	case !o.kind.matches(name):
+		return usagef("%s is not an earlier output of this kind; name another file, or delete this one", name)
+	}
+	*o.to = destination(name)
 	return nil
 }
 
-func (d *destination) String() string { return string(*d) }
+func (o outputFlag) String() string { return string(*o.to) }
 
-func (*destination) Type() string { return "file|-" }
+func (outputFlag) Type() string { return "file|-" }
 
-// create creates or empties the file, unless it is a history. Only its owner can read a new
-// private file.
+// create creates or empties the file. Only its owner can read a new private file.
 func (d destination) create(private bool) (*os.File, error) {
-	if history.Owns(string(d)) {
-		return nil, usagef("writing to %s would overwrite a history; name another file", d)
-	}
 	if private {
 		return os.OpenFile(string(d), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	}
@@ -47,24 +76,6 @@ func (d destination) is(file string) bool {
 	ours, err := os.Stat(string(d))
 	other, _ := os.Stat(file) // a missing file is the same as none
 	return err == nil && os.SameFile(ours, other)
-}
-
-var firstWord = regexp.MustCompile(`\w+|\S`)
-
-// isForeign reports whether the file has contents, but neither the name of a report nor the
-// beginning of this one. Users take --json for a switch, and write their program's name after it.
-func (d destination) isForeign(report []byte) bool {
-	if slices.Contains([]string{".csv", ".html", ".json", ".xml"}, filepath.Ext(string(d))) {
-		return false
-	}
-	file, err := os.Open(string(d))
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	head, _ := io.ReadAll(io.LimitReader(file, 512)) // creating it shows what is wrong
-	word := firstWord.Find(head)
-	return word != nil && !bytes.Equal(word, firstWord.Find(report))
 }
 
 // lateFile creates its file at the first Write. Work that fails before that leaves an old file.

@@ -20,12 +20,14 @@ import (
 func newDoctor(w world) *cobra.Command {
 	opts := doctor.Options{Timeout: 3 * time.Second}
 	input := false
-	var all forms[[]doctor.Finding]
-	all = append(all, &form[[]doctor.Finding]{flag: "json", usage: "write the findings as JSON", encode: func(findings []doctor.Finding, out io.Writer) error {
-		e := json.NewEncoder(out)
-		e.SetIndent("", "  ")
-		return e.Encode(findings)
-	}})
+	all := forms[[]doctor.Finding]{{
+		flag: "json", usage: "write the findings as JSON", kind: `\[\s*\{\s*"problem":`,
+		encode: func(findings []doctor.Finding, out io.Writer) error {
+			e := json.NewEncoder(out)
+			e.SetIndent("", "  ")
+			return e.Encode(findings)
+		},
+	}}
 	cmd := &cobra.Command{
 		Use:   "doctor [NAME@][HOST[:PORT]]",
 		Short: "Find out why a client cannot talk to a server",

@@ -99,6 +99,9 @@ func checkTimeout(d time.Duration) error {
 // flagError rewrites the errors of the flag parser.
 func flagError(cmd *cobra.Command, err error) error {
 	if bad, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		if refused, ok := errors.AsType[usageError](err); ok {
+			return usagef("--%s: %w", bad.GetFlag().Name, refused)
+		}
 		return badValue(bad.GetFlag(), "", bad.GetValue())
 	}
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 type form[R any] struct {
 	flag, usage string
 	encode      func(R, io.Writer) error
+	kind        kind
 	to          destination
 	private     bool // it has the messages of a chat
 }
@@ -25,7 +25,7 @@ type forms[R any] []*form[R]
 
 func (all forms[R]) register(flags *pflag.FlagSet) {
 	for _, f := range all {
-		flags.Var(&f.to, f.flag, f.usage)
+		flags.Var(outputFlag{&f.to, f.kind}, f.flag, f.usage)
 	}
 }
 
@@ -39,7 +39,7 @@ func (all forms[R]) salvage(args []string) {
 		}
 		for _, f := range all {
 			if name == "--"+f.flag {
-				_ = f.to.Set(value) // the command reports mistakes
+				_ = outputFlag{&f.to, f.kind}.Set(value) // the command reports mistakes
 			}
 		}
 	}
@@ -63,21 +63,10 @@ func (all forms[R]) begin(preliminary R) error {
 		case f.to == standardOutput:
 			stdout = f.flag
 		case f.to != "" && canReplace(string(f.to)):
-			failures = append(failures, f.begin(preliminary))
+			failures = append(failures, f.save(preliminary))
 		}
 	}
 	return errors.Join(failures...)
-}
-
-// begin saves a preliminary result. If the file is not a report, the form gives it up for good.
-func (f *form[R]) begin(preliminary R) error {
-	var sample bytes.Buffer
-	_ = f.encode(preliminary, &sample) // save reports it
-	if to := f.to; to.isForeign(sample.Bytes()) {
-		f.to = ""
-		return usagef("--%s: %s is not an earlier report; name another file to write, or - for standard output", f.flag, to)
-	}
-	return f.save(preliminary)
 }
 
 // canReplace is false for pipes and devices: what they have been sent stays sent.

@@ -38,9 +38,9 @@ func newGrade(w world) *cobra.Command {
 	f := &gradeFlags{
 		detail: newCheckFlags().detail,
 		forms: forms[*grade.Class]{
-			{flag: "csv", usage: "write the points as CSV", encode: (*grade.Class).WriteCSV},
-			{flag: "json", usage: "write the grades as JSON", encode: (*grade.Class).WriteJSON},
-			{flag: "gradescope", usage: "write one submission's grade as Gradescope's results.json", encode: (*grade.Class).WriteGradescope},
+			{flag: "csv", usage: "write the points as CSV", kind: `name,points,(remarks|(sum-)?(client|server) )`, encode: (*grade.Class).WriteCSV},
+			{flag: "json", usage: "write the grades as JSON", kind: `\{\s*("title":.*\s*)?"version":.*\s*"points":`, encode: (*grade.Class).WriteJSON},
+			{flag: "gradescope", usage: "write one submission's grade as Gradescope's results.json", kind: gradescopeKind, encode: (*grade.Class).WriteGradescope},
 		},
 	}
 	cmd := &cobra.Command{

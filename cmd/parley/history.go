@@ -47,7 +47,9 @@ file contains only public messages.`,
 
 // newHistoryQuery completes a command that prints messages.
 func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context, args []string) messages) *cobra.Command {
-	form := forms[messages]{{flag: "json", usage: "write one JSON object per message instead", encode: messages.writeJSON, private: true}}
+	form := forms[messages]{{
+		flag: "json", usage: "write one JSON object per message instead", kind: `\{"id":\d+,"time":`, encode: messages.writeJSON, private: true,
+	}}
 	form.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if form[0].to != "" {

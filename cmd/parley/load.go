@@ -20,8 +20,8 @@ type loadFlags struct {
 
 func newLoadFlags(scenario string) *loadFlags {
 	return &loadFlags{load.Defaults(scenario), forms[*load.Report]{
-		{flag: "html", usage: "write the report as a page with plots", encode: (*load.Report).WriteHTML},
-		{flag: "json", usage: "write the report as JSON", encode: (*load.Report).WriteJSON},
+		{flag: "html", usage: "write the report as a page with plots", kind: `(?s)<!DOCTYPE.*<title>parley load`, encode: (*load.Report).WriteHTML},
+		{flag: "json", usage: "write the report as JSON", kind: `\{\s*"scenario":`, encode: (*load.Report).WriteJSON},
 	}}
 }
 

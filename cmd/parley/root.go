@@ -141,7 +141,7 @@ func (w world) refuseFlags(cmd *cobra.Command, wrong error) error {
 			}
 		}
 	}
-	grades := forms[*grade.Class]{{flag: "gradescope", encode: (*grade.Class).WriteGradescope}}
+	grades := forms[*grade.Class]{{flag: "gradescope", kind: gradescopeKind, encode: (*grade.Class).WriteGradescope}}
 	grades.salvage(w.args)
 	return errors.Join(flagError(cmd, wrong), grades.begin(new(grade.Class)))
 }

@@ -61,13 +61,13 @@ Wireshark itself, pipe --pcapng - into wireshark -k -i -`,
 	flags.BoolVar(&f.toTLS, "to-tls", false, "use TLS to the server")
 	flags.StringVar(&f.addrFile, "addr-file", "", "write the address to this `file` when ready")
 	flags.StringVar(&f.read, "read", "", "explain the capture in `file` instead")
-	flags.Var(&f.capture, "pcapng", "write a capture for Wireshark")
+	flags.Var(outputFlag{&f.capture, captureKind}, "pcapng", "write a capture for Wireshark")
 	flags.Var(&f.protocol, "protocol", "protocol of the connections")
 	flags.StringVar(&f.show.Only, "only", "", "show one `connection`: its number or the user's name")
 	flags.StringSliceVar(&f.show.Hide, "hide", nil, "`commands` to leave out, with their answers: users,help")
 	flags.BoolVar(&f.show.Raw, "raw", false, "leave the explanations out")
 	flags.BoolVar(&f.show.Quiet, "quiet", false, "show only lines that break a rule")
-	flags.Var(&f.json, "json", "write one JSON object per line")
+	flags.Var(outputFlag{&f.json, `\{"connection":`}, "json", "write one JSON object per line")
 	flags.BoolVar(&f.show.Handout, "handout", false, "do not explain commands that students have to discover")
 	return cmd
 }
@@ -76,7 +76,7 @@ func (f *tapFlags) run(ctx context.Context, w world) error {
 	if (f.to == "") == (f.read == "") {
 		return usagef("name the server with --to, or a capture with --read")
 	}
-	if f.capture.is(f.read) || f.json.is(f.read) {
+	if f.capture.is(f.read) {
 		return usagef("the output would overwrite the capture %s; choose another file", f.read)
 	}
 	if f.read != "" {
