@@ -173,6 +173,34 @@ func TestOverwrittenWhileRunning(t *testing.T) {
 	}
 }
 
+// The header of a copy need not look older than that of the file: SQLite seldom counts a change.
+//
+// Rules: X-4
+func TestAnyCopyOverTheFile(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("elsewhere the file must not be opened for a look")
+	}
+	for _, from := range []string{"another history", "its own past"} {
+		t.Run(from, func(t *testing.T) {
+			file := stored(t, "one")
+			source := file
+			if from == "another history" {
+				source = stored(t, "other")
+			}
+			content, err := os.ReadFile(source)
+			must(t, err)
+			m := open(t, history.Options{File: file})
+			m.say("two").Stored()
+			m.h.Pragma("wal_checkpoint")
+			must(t, m.h.Disk().Err)
+			must(t, os.WriteFile(file, content, 0o600))
+			if d := m.h.Disk(); m.say("lost").Stored() || d.Err == nil || !strings.Contains(d.Err.Error(), "overwritten") {
+				t.Errorf("stored, or %v", d.Err)
+			}
+		})
+	}
+}
+
 // A symbolic link that comes to mean another file is one that was replaced.
 func TestLinkTurnedWhileRunning(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "link")

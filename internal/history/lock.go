@@ -22,6 +22,8 @@ type lock struct {
 	name string      // of the history file, without links
 	held os.FileInfo // of the history file
 	file *os.File    // carries the lock
+
+	contents contents
 }
 
 // lockByName is for systems where flock(2) excludes SQLite's own locks, or does not
@@ -62,7 +64,10 @@ func newLock(name string) (*lock, error) {
 }
 
 // release unlocks the file. SQLite must have closed it by then.
-func (l *lock) release() { _ = l.file.Close() } // nothing was written
+func (l *lock) release() {
+	l.contents.setMark(nil)
+	_ = l.file.Close() // nothing was written
+}
 
 // lockLog locks SQLite's log of changes until the file is closed. If somebody replaces the file,
 // this lock stays with the name.

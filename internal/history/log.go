@@ -61,8 +61,6 @@ type Log struct {
 	file    *file // nil: memory has all there is
 	lock    *lock
 	watched []watched
-	size    atomic.Int64  // of the file, the last time that somebody looked
-	changes atomic.Uint32 // that its header counted then
 
 	backedUp atomic.Int64 // see [Log.BackedUp]
 

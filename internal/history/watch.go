@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
+	"sync"
 )
 
 // Accidents of files while a server uses them.
@@ -24,7 +24,7 @@ type watched struct {
 	file os.FileInfo
 }
 
-// watch makes a Log notice from here on that one of its files is deleted or replaced.
+// watch makes a Log notice from here on that one of its files is deleted, replaced or overwritten.
 func (l *Log) watch() error {
 	l.watched = []watched{{l.opts.File, l.lock.held}}
 	for _, beside := range []string{l.lock.name + "-wal", l.lock.name + "-shm"} {
@@ -37,6 +37,11 @@ func (l *Log) watch() error {
 	if mode := l.lock.held.Mode().Perm(); !lockByName && mode&0o007 != 0 {
 		l.log.Warn("other users of this machine may use the history file: consider chmod 600", "file", l.opts.File, "mode", mode.String())
 	}
+	mark, err := newMark(l.lock.file)
+	if err != nil {
+		return err
+	}
+	l.lock.contents.setMark(mark)
 	return l.present()
 }
 
@@ -49,7 +54,7 @@ func (l *Log) present() error {
 			err = errDeleted
 		case err == nil && !os.SameFile(info, w.file):
 			err = errReplaced
-		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
+		case err == nil && os.SameFile(info, l.lock.held) && l.lock.contents.isDamaged(l.lock.file):
 			err = errors.New("it was truncated or overwritten while the server runs: stop the server, and restore the file")
 		}
 		if err != nil {
@@ -87,32 +92,42 @@ func (g guarded) Connect(ctx context.Context) (driver.Conn, error) {
 	return g.Connector.Connect(ctx)
 }
 
-// isDamaged reports whether somebody has made the history file shorter than its header says,
-// or has written an older copy over it, now or before. VACUUM makes the file shorter too, and
-// changes the header.
-func (l *Log) isDamaged() bool {
-	if lockByName {
-		return false // the file must not be opened for a look
+// contents is what the history file was like the last time that somebody looked.
+type contents struct {
+	mu      sync.Mutex // guards the rest
+	mark    mark       // nil: nobody looks
+	size    int64
+	changes uint32 // that its header counted
+	damaged bool   // for good: SQLite may fill the file up again, with holes
+}
+
+// isDamaged reports whether somebody has truncated or overwritten a file, now or before.
+//
+// Most programs empty a file before they write it, as cp does, and SQLite never does that. The
+// others show only in the header. VACUUM makes the file shorter too, but the header agrees.
+func (c *contents) isDamaged(file *os.File) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	info, err := file.Stat()
+	if err != nil || c.mark == nil || c.damaged {
+		return c.damaged
 	}
-	const forGood = math.MaxInt64 // SQLite may fill the file up again, with holes
-	was, changes := l.size.Load(), l.changes.Load()
-	info, err := l.lock.file.Stat() // only now: was must not be newer than this
-	if err != nil {
-		return was == forGood
-	}
-	size := info.Size()
 	var header [32]byte
-	_, err = l.lock.file.ReadAt(header[:], 0)
+	_, err = file.ReadAt(header[:], 0)
 	page, pages := binary.BigEndian.Uint16(header[16:]), binary.BigEndian.Uint32(header[28:])
-	changed := binary.BigEndian.Uint32(header[24:]) // SQLite counts changes here
-	isShort := size < was && (err != nil || size < int64(page)*int64(pages))
-	if was == forGood || isShort || changed < changes {
-		l.size.Store(forGood)
-		return true
-	}
-	l.size.CompareAndSwap(was, size)
-	l.changes.CompareAndSwap(changes, changed)
-	return false
+	size, changes := info.Size(), binary.BigEndian.Uint32(header[24:])
+	isShort := size < c.size && (err != nil || size < int64(page)*int64(pages))
+	c.damaged = !c.mark.isIntact() || isShort || changes < c.changes
+	c.size, c.changes = size, changes
+	return c.damaged
+}
+
+// setMark replaces the mark. A mark keeps its file open, and so locked.
+func (c *contents) setMark(m mark) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.mark.remove()
+	c.mark = m
 }
 
 // checkFiles notes whether the files are what they were. The next commit finds out by
