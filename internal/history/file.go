@@ -132,7 +132,7 @@ func (f *file) prepare() error {
 	if _, err := f.write.Exec("PRAGMA busy_timeout = 0"); err != nil { // see transact
 		return err
 	}
-	f.log, err = os.Open(f.name + "-wal")
+	f.log, err = os.OpenFile(f.name+"-wal", os.O_RDWR, 0)
 	return err
 }
 

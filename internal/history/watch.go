@@ -15,6 +15,7 @@ import (
 var (
 	errDeleted  = errors.New("it was deleted while the server runs: put it back, or start the server again")
 	errReplaced = errors.New("it was replaced while the server runs: put it back, or start the server again")
+	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
 )
 
 // watched is a file of the history, identified by its name and its inode at the start.
@@ -54,8 +55,8 @@ func (l *Log) present() error {
 			err = errDeleted
 		case err == nil && !os.SameFile(info, w.file):
 			err = errReplaced
-		case err == nil && os.SameFile(info, l.lock.held) && l.lock.contents.isDamaged(l.lock.file):
-			err = errors.New("it was truncated or overwritten while the server runs: stop the server, and restore the file")
+		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
+			err = errDamaged
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
@@ -64,11 +65,16 @@ func (l *Log) present() error {
 	return nil
 }
 
-// followMove empties SQLite's log of changes into a file that was moved or replaced. The log stays
-// behind: the next server would delete it, or apply it to another file of this name. Once is
-// enough, and later the log may have changes that sqlite3 has made to that other file.
-func (l *Log) followMove() {
-	if info, _ := os.Stat(l.lock.name); os.SameFile(info, l.lock.held) {
+// secureLog keeps SQLite's log of changes from harming a file. After damage it discards the log,
+// which no longer fits the file.
+//
+// It empties the log into a file that was moved or replaced. The log stays behind: the next server
+// would delete it, or apply it to another file of this name. Once is enough, and later the log may
+// have changes that sqlite3 has made to that other file.
+func (l *Log) secureLog() {
+	if l.isDamaged() {
+		_ = l.file.log.Truncate(0) // the damage itself is reported
+	} else if info, _ := os.Stat(l.lock.name); os.SameFile(info, l.lock.held) {
 		l.file.followed.Store(false)
 	} else if l.file.awaitDisk(closeTime) == nil && !l.file.followed.Swap(true) {
 		if l.file.emptyLog() != nil {
@@ -98,14 +104,17 @@ type contents struct {
 	mark    mark       // nil: nobody looks
 	size    int64
 	changes uint32 // that its header counted
+	logOK   bool   // SQLite ignores a log that is broken at the start
 	damaged bool   // for good: SQLite may fill the file up again, with holes
 }
 
-// isDamaged reports whether somebody has truncated or overwritten a file, now or before.
+// isDamaged reports whether somebody has truncated or overwritten the file or its log of changes,
+// now or before.
 //
 // Most programs empty a file before they write it, as cp does, and SQLite never does that. The
 // others show only in the header. VACUUM makes the file shorter too, but the header agrees.
-func (c *contents) isDamaged(file *os.File) bool {
+func (l *Log) isDamaged() bool {
+	c, file := &l.lock.contents, l.lock.file
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	info, err := file.Stat()
@@ -117,9 +126,17 @@ func (c *contents) isDamaged(file *os.File) bool {
 	page, pages := binary.BigEndian.Uint16(header[16:]), binary.BigEndian.Uint32(header[28:])
 	size, changes := info.Size(), binary.BigEndian.Uint32(header[24:])
 	isShort := size < c.size && (err != nil || size < int64(page)*int64(pages))
-	c.damaged = !c.mark.isIntact() || isShort || changes < c.changes
-	c.size, c.changes = size, changes
+	logOK := !beginsWithHole(l.file.log)
+	c.damaged = !c.mark.isIntact() || isShort || changes < c.changes || c.logOK && !logOK
+	c.size, c.changes, c.logOK = size, changes, logOK
 	return c.damaged
+}
+
+// beginsWithHole reports whether SQLite has added to a log that another program had emptied.
+func beginsWithHole(log *os.File) bool {
+	var magic [4]byte
+	_, err := log.ReadAt(magic[:], 0)
+	return err == nil && magic == [4]byte{}
 }
 
 // setMark replaces the mark. A mark keeps its file open, and so locked.

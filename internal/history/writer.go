@@ -53,7 +53,7 @@ func (l *Log) run() {
 	for {
 		select {
 		case <-retry.C:
-			l.followMove()
+			l.secureLog()
 			l.retry()
 		case <-l.wake:
 			l.commit()
@@ -140,6 +140,9 @@ func (l *Log) store(group []*batch) {
 	if err == nil {
 		err = l.file.sync()
 	}
+	if err == nil && l.isDamaged() { // an emptied log shows only after a commit
+		err = errDamaged
+	}
 	l.settle(group, erasures, err)
 	l.opts.Committed(newest.last(), err == nil, time.Since(began))
 }
@@ -217,13 +220,13 @@ func (l *Log) Close(ctx context.Context) {
 	err := l.file.awaitDisk(closeTime)
 	l.stop()
 	l.running.Wait()
-	if l.unkept > 0 {
+	if l.unkept > 0 && !l.isDamaged() {
 		// If this fails, the log has already said that messages are not stored.
 		l.file.hurry.Store(true)
 		_ = l.storeGap()
 	}
 	if err == nil { // else the next start does what is left
-		l.followMove()
+		l.secureLog()
 		err = l.file.close()
 	}
 	if err != nil {
