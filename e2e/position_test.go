@@ -329,3 +329,34 @@ func TestSecondSearch(t *testing.T) {
 		tb.run(list + `.scrollTop = 300`)
 	}
 }
+
+// TestMissedInAnotherArea shows the people on a phone while many messages arrive. Then the log
+// stops at the first of them.
+func TestMissedInAnotherArea(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb := s.open(390, 844, chromedp.EmulateMobile)
+	tb.click("#switch-people")
+	tb.do(twoFrames)
+	s.dial().lines(0, 60)
+	tb.wait(`document.title === "(60) parley"`)
+	tb.click("#switch-log")
+	tb.do(twoFrames)
+	if is := get[string](tb, firstVisible); !strings.HasPrefix(is, "line 0at") || get[string](tb, "document.title") != "(60) parley" {
+		t.Errorf("the first visible message is %q, and the title %q", is, get[string](tb, "document.title"))
+	}
+}
+
+// TestDiscardWhileReading discards the first visible message. The next one stays where it is.
+func TestDiscardWhileReading(t *testing.T) {
+	tb := serve(t).open(1280, 400)
+	tb.flood(30)
+	tb.wait(`document.querySelectorAll(".refused").length === 20`)
+	tb.run(`window.first = document.querySelectorAll(".refused")[2]; window.next = first.nextSibling; first.scrollIntoView()`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	was := get[float64](tb, `next.getBoundingClientRect().top`)
+	tb.run(`first.querySelector("button:last-child").click()`)
+	tb.wait(`!first.isConnected`)
+	if moved := get[float64](tb, `next.getBoundingClientRect().top`) - was; math.Abs(moved) > 2 {
+		t.Errorf("the next message moved by %.0f pixels", moved)
+	}
+}

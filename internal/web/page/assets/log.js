@@ -178,6 +178,8 @@ export class LogView {
   }
 
   draw() {
+    // A narrow window shows another area. Without heights, the log could not stop at the first new message.
+    if (this.#box.clientHeight === 0) return;
     const c = this.#chat.conversation(this.#chat.current);
     const switched = c !== this.#conversation;
     if (!switched) this.#scroll.check();
@@ -294,6 +296,8 @@ export class LogView {
       this.#moveFocus();
     });
     const discard = button("small", "Discard", () => {
+      const next = c.messages[c.messages.indexOf(m) + 1];
+      if (next && this.#position?.message === m) this.#position = { message: next, top: this.#topOf(next) };
       this.#chat.discard(c, m);
       this.#moveFocus();
     });
