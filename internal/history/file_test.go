@@ -206,6 +206,30 @@ func TestAnyCopyOverTheFile(t *testing.T) {
 	}
 }
 
+// A header that looks older does not prove that the log of changes is useless.
+//
+// Rules: X-4
+func TestSuspicionDiscardsNoMessage(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("elsewhere the file must not be opened for a look")
+	}
+	file := stored(t, "one")
+	m := open(t, history.Options{File: file})
+	m.say("two").Stored()
+	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+	must(t, err)
+	defer f.Close()
+	_, err = f.WriteAt(make([]byte, 4), 24) // SQLite's count of changes
+	must(t, err)
+	if m.say("refused").Stored() {
+		t.Error("the change went unnoticed")
+	}
+	m.h.Close(t.Context())
+	if got := exported(t, file); len(got) != 2 {
+		t.Errorf("the file has %v", got)
+	}
+}
+
 // Somebody empties SQLite's log of changes to get disk space. SQLite goes on writing behind a
 // hole, and would copy that hole into the file.
 //

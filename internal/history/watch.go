@@ -65,14 +65,14 @@ func (l *Log) present() error {
 	return nil
 }
 
-// secureLog keeps SQLite's log of changes from harming a file. After damage it discards the log,
-// which no longer fits the file.
+// secureLog keeps SQLite's log of changes from harming a file. If one of the two was emptied, it
+// discards the log, which no longer fits the file.
 //
 // It empties the log into a file that was moved or replaced. The log stays behind: the next server
 // would delete it, or apply it to another file of this name. Once is enough, and later the log may
 // have changes that sqlite3 has made to that other file.
 func (l *Log) secureLog() {
-	if l.isDamaged() {
+	if l.isDamaged() && l.lock.contents.wasEmptied() {
 		_ = l.file.log.Truncate(0) // the damage itself is reported
 	} else if info, _ := os.Stat(l.lock.name); os.SameFile(info, l.lock.held) {
 		l.file.followed.Store(false)
@@ -106,6 +106,7 @@ type contents struct {
 	changes uint32 // that its header counted
 	logOK   bool   // SQLite ignores a log that is broken at the start
 	damaged bool   // for good: SQLite may fill the file up again, with holes
+	emptied bool   // the damage is certain, and not only what the header suggests
 }
 
 // isDamaged reports whether somebody has truncated or overwritten the file or its log of changes,
@@ -127,9 +128,16 @@ func (l *Log) isDamaged() bool {
 	size, changes := info.Size(), binary.BigEndian.Uint32(header[24:])
 	isShort := size < c.size && (err != nil || size < int64(page)*int64(pages))
 	logOK := !beginsWithHole(l.file.log)
-	c.damaged = !c.mark.isIntact() || isShort || changes < c.changes || c.logOK && !logOK
+	c.emptied = !c.mark.isIntact() || c.logOK && !logOK
+	c.damaged = c.emptied || isShort || changes < c.changes
 	c.size, c.changes, c.logOK = size, changes, logOK
 	return c.damaged
+}
+
+func (c *contents) wasEmptied() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.emptied
 }
 
 // beginsWithHole reports whether SQLite has added to a log that another program had emptied.
