@@ -139,7 +139,7 @@ func (m *member) Ask(a session.Ask) (r session.Reply, ok bool) {
 		r.N = m.h.hub.Publish(m.in, a.Block)
 		if r.Wait = a.Stamped && m.h.disk != nil; r.Wait {
 			m.h.disk.waiting = append(m.h.disk.waiting, func() {
-				m.Committed(m.h.loop.Now(), a.Block, true)
+				m.Committed(m.h.loop.Now(), a.Block.Stamp(0).ID, true)
 				m.conn.Touch()
 			})
 		}

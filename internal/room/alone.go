@@ -1,6 +1,8 @@
 package room
 
 import (
+	"weak"
+
 	"parley/internal/hub"
 	"parley/internal/session"
 	"parley/proto"
@@ -18,8 +20,9 @@ type Alone struct {
 }
 
 type publication struct {
-	block *hub.Block
-	from  *Member
+	id int64 // of the block's first line
+	// A sender that has ended counts nowhere, so it must not stay in memory (P-74).
+	from weak.Pointer[Member]
 }
 
 // NewAlone returns an empty room that publishes in history.
@@ -64,7 +67,7 @@ func (r *Alone) publish(m *Member, a session.Ask) (reply session.Reply) {
 	a.Block.Place(first)
 	reply.N, reply.Stored = r.hub.Publish(m.in, a.Block), stored
 	if reply.Wait = waits && a.Stamped; reply.Wait {
-		r.waiting = append(r.waiting, publication{a.Block, m})
+		r.waiting = append(r.waiting, publication{first.ID, weak.Make(m)})
 	}
 	return reply
 }
@@ -73,12 +76,13 @@ func (r *Alone) publish(m *Member, a session.Ask) (reply session.Reply) {
 // is called in the order of the IDs, from any goroutine.
 func (r *Alone) Settled(upTo int64, stored bool) {
 	r.out.Post(func() {
-		for len(r.waiting) > 0 && r.waiting[0].block.Stamp(0).ID <= upTo {
+		for len(r.waiting) > 0 && r.waiting[0].id <= upTo {
 			s := r.waiting[0]
-			r.waiting[0] = publication{} // releases its memory
 			r.waiting = r.waiting[1:]
-			s.from.Committed(r.out.Now(), s.block, stored)
-			s.from.conn.Touch()
+			if from := s.from.Value(); from != nil {
+				from.Committed(r.out.Now(), s.id, stored)
+				from.conn.Touch()
+			}
 		}
 	})
 }

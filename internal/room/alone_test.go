@@ -23,10 +23,11 @@ func (d *slowDisk) Append([]byte, int) (first proto.Stamp, kept, waits bool) {
 	return proto.Stamp{ID: d.id}, false, true
 }
 
-// A room forgets senders whose messages are on disk.
+// A room does not hold senders that have ended, although their messages still wait for the disk.
+// They count nowhere, and each holds the buffers of its connection.
 //
 // Rules: P-74
-func TestSettledSendersAreForgotten(t *testing.T) {
+func TestEndedSendersAreForgotten(t *testing.T) {
 	now := time.Unix(0, 0)
 	out := room.Outside{Now: func() time.Time { return now }, Post: func(f func()) { f() }}
 	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
@@ -40,40 +41,41 @@ func TestSettledSendersAreForgotten(t *testing.T) {
 		m.Kill(session.Left)
 		all = append(all, weak.Make(m))
 	}
-	r.Settled(disk.id, true)
 	runtime.GC()
 	for i, m := range all {
 		if m.Value() != nil {
 			t.Errorf("member %d is still held", i)
 		}
 	}
-	runtime.KeepAlive(r)
+	r.Settled(disk.id, true)
 }
 
-// Until then it holds them, but they count nowhere. So they must not hold their input or inbox.
+// Inboxes and stamps need copies of a block. They count nowhere, so they end with their last
+// recipient, however long the sender waits for the disk.
 //
 // Rules: P-74
-func TestDepartedSendersHoldLittle(t *testing.T) {
-	const senders = 200
+func TestWaitingSendersHoldNoBlocks(t *testing.T) {
+	const messages = 200
 	heap := func() int {
 		var stats runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&stats)
 		return int(stats.HeapAlloc)
 	}
-	now, long := time.Unix(0, 0), strings.Repeat("x", 16_000)
-	opts := &session.Options{Limits: session.Limits{MaxLine: proto.MaxLine}, InboxLimit: 10, InboxBytes: 1 << 20}
+	now, line := time.Unix(0, 0), []byte("msg "+strings.Repeat("x", 16_000)+"\n")
+	opts := &session.Options{Limits: session.Limits{MaxLine: proto.MaxLine}, InboxLimit: 1, InboxBytes: 1 << 20}
 	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(slowDisk))
-	before := heap()
-	for range senders {
-		m := new(room.Member)
+	var sender, listener room.Member
+	for _, m := range []*room.Member{&sender, &listener} {
 		m.Join(r, conn{}, opts, new(session.Stats))
-		m.Receive(now, []byte("login amy\nsync\nstamp\nmsg hi\nprivmsg amy "+long+"\n"+long))
-		m.Lost(now)
-		m.Closing()
+		m.Receive(now, []byte("sync\nstamp\n"))
 	}
-	if each := (heap() - before) / senders; each > len(long)/2 {
-		t.Errorf("each holds %d bytes", each)
+	before := heap()
+	for range messages {
+		sender.Receive(now, line)
+	}
+	if each := (heap() - before) / messages; each > len(line)/4 {
+		t.Errorf("each message holds %d bytes", each)
 	}
 	runtime.KeepAlive(r)
 }

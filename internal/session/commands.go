@@ -208,23 +208,12 @@ func (s *Session) published(b *hub.Block, r Reply) {
 		}
 	case r.Wait:
 		s.flush()
-		s.out.push(entry{place: &promise{block: b, n: r.N}}, s.limits)
+		s.out.push(entry{place: &promise{b.Stamp(0), b.Len(), r.N}}, s.limits)
 	default:
-		*s.Answers() = appendStamped(*s.Answers(), b, r.N, r.Stored)
+		*s.Answers() = (&promise{b.Stamp(0), b.Len(), r.N}).appendAnswer(*s.Answers(), r.Stored)
 	}
 	s.Reply(s.behind)
 	s.behind = ""
-}
-
-func appendStamped(dst []byte, b *hub.Block, n int, stored bool) []byte {
-	for i := range b.Len() {
-		stamp := b.Stamp(i)
-		if !stored {
-			stamp.ID = 0
-		}
-		dst = proto.AppendMsgOKStamped(dst, n, stamp)
-	}
-	return dst
 }
 
 // privmsg implements P-51 and P-52, in the order of the latter.

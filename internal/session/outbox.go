@@ -3,7 +3,6 @@ package session
 import (
 	"bytes"
 
-	"parley/internal/hub"
 	"parley/proto"
 )
 
@@ -41,17 +40,31 @@ const (
 
 // promise is an answer that is not known yet but has its place in the stream.
 type promise struct {
-	block *hub.Block // a block that waits for the disk
-	n     int        // its number of recipients
+	// These describe a block that waits for the disk. The block itself may hold copies of
+	// its lines, which count nowhere (P-74).
+	first proto.Stamp
+	lines int // 0 for the answer to a query
+	n     int // its number of recipients
 }
 
 // size estimates the size of the answer. It bounds what is read from a sender that
 // continues while the disk is slow (P-71a).
 func (p *promise) size() int {
-	if p.block == nil {
-		return 0
+	return p.lines * (len("msgok 1000 9007199254740991 \n") + proto.TimeLen)
+}
+
+// appendAnswer appends the stamped answers to the lines of the block.
+func (p *promise) appendAnswer(dst []byte, stored bool) []byte {
+	stamp := p.first
+	if !stored {
+		stamp.ID = 0
 	}
-	return p.block.Len() * (len("msgok 1000 9007199254740991 \n") + proto.TimeLen)
+	for range p.lines {
+		if dst = proto.AppendMsgOKStamped(dst, p.n, stamp); stamp.ID > 0 {
+			stamp.ID++
+		}
+	}
+	return dst
 }
 
 // owned returns an entry whose memory belongs to this outbox alone.
@@ -151,7 +164,7 @@ func (o *outbox) fill(p *promise, lines []byte) {
 // foretell releases the first word of the oldest entry, if that waits for the disk. The word is
 // the same whatever the disk does.
 func (o *outbox) foretell() {
-	if e := o.queue.oldest(); e.place != nil && e.place.block != nil && e.bytes == nil {
+	if e := o.queue.oldest(); e.place != nil && e.place.lines > 0 && e.bytes == nil {
 		e.bytes = []byte("msgok")
 		o.waiting += len(e.bytes)
 	}

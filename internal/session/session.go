@@ -113,11 +113,11 @@ func (s *Session) queue(now time.Time, b *hub.Block) {
 	s.out.push(e, s.limits)
 }
 
-// Committed reports whether this session's block b is on disk.
-func (s *Session) Committed(now time.Time, b *hub.Block, stored bool) {
+// Committed reports whether this session's block with this first ID is on disk.
+func (s *Session) Committed(now time.Time, id int64, stored bool) {
 	for _, e := range s.out.queue.all() {
-		if e.place != nil && e.place.block == b {
-			s.out.fill(e.place, appendStamped(nil, b, e.place.n, stored))
+		if e.place != nil && e.place.lines > 0 && e.place.first.ID == id {
+			s.out.fill(e.place, e.place.appendAnswer(nil, stored))
 			break
 		}
 	}
@@ -165,7 +165,7 @@ func (s *Session) Stop(now time.Time, r Reason) {
 }
 
 // Release frees the input and the inbox of a session that has ended. A room may still hold it until
-// the disk or the cluster answers, but its memory counts nowhere then (P-74).
+// the cluster answers, but its memory counts nowhere then (P-74).
 func (s *Session) Release() {
 	s.lines.Drop()
 	s.inbox, s.aside = nil, 0

@@ -146,7 +146,7 @@ func TestNobodyIsSlowBecauseTheDiskIs(t *testing.T) {
 			said = a.Block
 		}
 	}
-	p.Committed(r.now, said, true)
+	p.Committed(r.now, said.Stamp(0).ID, true)
 	p.expect("", "msgok 0 1 "+noon)
 	p.ends(session.Open, session.Running)
 	if p.Queued() != 0 {
@@ -263,11 +263,11 @@ func TestWaitForTheDisk(t *testing.T) {
 	p.EOF(r.now)
 	other.expect("users\n", "users Anonymous2")
 	p.ends(session.Draining, session.Left)
-	p.Committed(r.now, said[0], true)
+	p.Committed(r.now, said[0].Stamp(0).ID, true)
 	if got := p.heard(); got != "msgok 1 1 "+noon+"\nmsgok 1 2 "+noon+"\nloginok\n" {
 		t.Errorf("read %q", got)
 	}
-	p.Committed(r.now, said[1], false)
+	p.Committed(r.now, said[1].Stamp(0).ID, false)
 	if got := p.heard(); got != "msgok 1 0 "+noon+"\n" {
 		t.Errorf("read %q", got)
 	}
