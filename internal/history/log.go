@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"database/sql"
@@ -181,6 +182,9 @@ func (l *Log) load() error {
 func (l *Log) Append(wire []byte, n int) (first proto.Stamp, kept, waits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.disk.Err != nil {
+		wire = bytes.Clone(wire) // its array may have refused messages, which count nowhere (P-74)
+	}
 	b := &batch{first: l.given + 1, n: n, wire: wire}
 	b.at, b.time = l.clock.tell(l.now())
 	l.given = b.last()

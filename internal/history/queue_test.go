@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"parley/internal/history"
 	"parley/proto"
@@ -102,5 +104,26 @@ func TestCancelledQueryDoesNotBegin(t *testing.T) {
 	cancel()
 	if block, err := m.h.Page(ctx, nil, proto.Page{N: 1}, m.h.Newest()); err == nil {
 		t.Errorf("it has the answer %q", block)
+	}
+}
+
+// Messages may share an array. If a stuck disk has no room for long ones, the short ones between
+// them must not hold that array.
+//
+// Rules: P-74
+func TestRefusedMessagesAreNotHeld(t *testing.T) {
+	const short = "msg bob x\n"
+	file := newFile(t)
+	m := open(t, history.Options{File: file, MemoryBytes: 10_000})
+	defer lockFile(t, file)()
+	m.say("first")
+	array := []byte("msg bob " + strings.Repeat("x", 20_000) + "\n" + short)
+	held := weak.Make(&array[0])
+	m.h.Append(array[:len(array)-len(short)], 1)
+	if _, _, waits := m.h.Append(array[len(array)-len(short):], 1); !waits {
+		t.Error("the short message is refused")
+	}
+	if runtime.GC(); held.Value() != nil {
+		t.Error("the long message is still in memory")
 	}
 }
