@@ -179,3 +179,30 @@ func closeBehindASearch(behind string) (got string, left bool) {
 	}
 	return string(bytes.Join(m.Output(make([][]byte, 0, 8)), nil)), m.Leaving()
 }
+
+// The lines behind a query decide whether the peer may leave early. Reading them again for each
+// query would take the loop quadratic time.
+//
+// Rules: P-71
+func TestManyQueriesBeforeEOF(t *testing.T) {
+	run := func(last string) time.Duration {
+		var tasks []func()
+		later := func(f func()) { tasks = append(tasks, f) }
+		m, now := new(room.Member), time.Now()
+		out := room.Outside{Now: func() time.Time { return now }, Post: later, Go: later}
+		m.Join(room.NewAlone(out, new(past)), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Receive(now, append(bytes.Repeat([]byte("history\n"), 8000), last...))
+		for m.EOF(now); len(tasks) > 0; tasks = tasks[1:] {
+			tasks[0]()
+			m.Proceed(now)
+			m.Wrote(now, len(bytes.Join(m.Output(make([][]byte, 0, 8)), nil)))
+		}
+		return time.Since(now)
+	}
+	for range 5 { // a busy machine can delay any one run
+		if run("help\n") < 5*run("") {
+			return
+		}
+	}
+	t.Error("one other line makes the queries more than five times as slow")
+}

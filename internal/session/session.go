@@ -42,6 +42,7 @@ type Session struct {
 	stamped    bool // messages are sent with their stamps
 
 	wrongTokens uint8
+	fromOther   int32 // bytes from the latest line that onlyQueries has refused to EOF; 0: none
 
 	behind string // an answer that follows the reply to Publish or Join
 	asked  *Ask   // the request that the state Asking waits for, or nil
@@ -134,19 +135,25 @@ func (s *Session) EOF(now time.Time) {
 // leaveEarly ends the membership as soon as the peer's last line has taken effect, even
 // if answers are still to come (P-10).
 func (s *Session) leaveEarly() {
-	if s.eof && !s.leaving && s.state == Asking && (s.asked.idle() || s.asked.Kind == Join) && onlyQueries(s.lines.Rest()) {
+	if s.eof && !s.leaving && s.state == Asking && (s.asked.idle() || s.asked.Kind == Join) && s.onlyQueries() {
 		s.leave()
 	}
 }
 
 // onlyQueries reports whether all complete lines are queries of the history, which need no membership.
-func onlyQueries(lines []byte) bool {
+// It is called after EOF, for each request, and reads each line once.
+func (s *Session) onlyQueries() bool {
+	lines := s.lines.Rest()
+	if s.fromOther > 0 && len(lines) >= int(s.fromOther) {
+		return false // that line still waits
+	}
 	for {
 		line, rest, complete := bytes.Cut(lines, []byte("\n"))
 		if !complete {
 			return true
 		}
 		if verb := proto.ParseCommand(line).Verb; verb != proto.History && verb != proto.Search {
+			s.fromOther = int32(len(lines))
 			return false
 		}
 		lines = rest
