@@ -27,6 +27,7 @@ func (m *Member) turn(verb proto.Verb) {
 	l := &query{member: m}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	m.query = l
+	m.conn.Touch() // for Probe: in a cluster, EOF may have arrived since the command
 	m.out.Go(func() {
 		done, err := m.room.archive().Turn(l.ctx, verb)
 		if err != nil {
