@@ -126,3 +126,22 @@ func TestJoinAfterACrowd(t *testing.T) {
 	}
 	open(t, nats, cluster.Options{Node: "two"})
 }
+
+// TestGivenNamesInUseAreSkipped has members of another node take the next given names. A new member
+// does not ask NATS for each of them.
+//
+// Rules: P-20, P-71
+func TestGivenNamesInUseAreSkipped(t *testing.T) {
+	one, names := openCounted(t)
+	close(names.stuck)
+	two := open(t, nil, cluster.Options{URLs: names.Server(), Node: "two"})
+	for _, name := range []string{"Anonymous1", "Anonymous2"} {
+		if err := join(t, two).login(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	usersOf(one) // now it knows them
+	if got, first := join(t, one).name, <-names.begun; got != "Anonymous3" || first != got {
+		t.Errorf("it has the name %s, and has first claimed %s", got, first)
+	}
+}

@@ -53,10 +53,21 @@ func (r *Room) Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Mem
 	r.give(c, reply)
 }
 
+// nextName returns the next given name that is free as far as this node knows. Asking NATS for each
+// would take long if clients have taken many of them.
+func (r *Room) nextName() string {
+	for l := r.live(); ; {
+		r.given++
+		name := string(proto.AppendAnonymous(nil, r.given))
+		if !r.hub.Has(name) && (l == nil || !l.presence.has(name)) {
+			return name
+		}
+	}
+}
+
 // give tries the next given name, until one is free.
 func (r *Room) give(c *member, reply func(m *hub.Member, name string)) {
-	r.given++
-	name := string(proto.AppendAnonymous(nil, r.given))
+	name := r.nextName()
 	r.rename(c, name, func(err error) {
 		if err != nil {
 			r.give(c, reply)

@@ -102,6 +102,12 @@ func (p *presence) find(name string) (h *holding, known bool) {
 	return h, conn[len(conn)-1] == h
 }
 
+// has reports whether a name has a living holder.
+func (p *presence) has(name string) bool {
+	h, _ := p.find(name)
+	return h != nil
+}
+
 // elsewhere returns how many connections other nodes have.
 func (p *presence) elsewhere() (conns int) {
 	for id := range p.leases {
