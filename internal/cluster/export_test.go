@@ -106,6 +106,17 @@ func (r *Room) SendPrivate(data string) {
 	}
 }
 
+// Flood sends requests to an address that n serves. It returns when n has received them all.
+func Flood(n NATS, address string, questions []string) error {
+	to := n.(*remote)
+	for _, q := range questions {
+		if err := to.conn.Publish(to.opts.node(address), []byte(q)); err != nil {
+			return err
+		}
+	}
+	return to.conn.Flush()
+}
+
 // The parts, for tests of each alone.
 type (
 	Identity = identity

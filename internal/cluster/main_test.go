@@ -216,7 +216,7 @@ func (e *ear) fails(question func(reply func(error))) (err error) {
 
 func (e *ear) whispers(to, text string) error {
 	b := hub.NewBlock(fmt.Appendf(nil, "privmsg %s %s\n", e.name, text), 1)
-	return e.fails(func(reply func(error)) { e.room.Whisper(to, b, reply) })
+	return e.fails(func(reply func(error)) { e.room.Whisper(e.in, to, b, reply) })
 }
 
 func (e *ear) login(name string) error {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,10 +18,9 @@ import (
 // jam holds back all messages of a node until it is opened.
 type jam struct {
 	cluster.NATS
-	open  func()
-	over  <-chan struct{}
-	asked atomic.Int64 // bytes of requests to other nodes
-	turn  atomic.Int64 // the most bytes of messages in one turn of the loop
+	open func()
+	over <-chan struct{}
+	turn atomic.Int64 // the most bytes of messages in one turn of the loop
 }
 
 func (j *jam) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
@@ -30,7 +31,6 @@ func (j *jam) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint
 }
 
 func (j *jam) Request(ctx context.Context, address, question string) (string, error) {
-	j.asked.Add(int64(len(question)))
 	<-j.over
 	return j.NATS.Request(context.WithoutCancel(ctx), address, question)
 }
@@ -98,35 +98,60 @@ func TestPartitionDeliversInTurns(t *testing.T) {
 	}
 }
 
-// Private messages cannot wait for long, so those beyond the limit get an error at once.
+// Private messages to other nodes wait for their turn too. So a crowd of senders loses none.
 //
-// Rules: P-74
-func TestPrivateMessagesOnTheirWay(t *testing.T) {
-	const memory, senders = 100_000, 200
-	one, two, jam := openJammed(t, memory)
-	bob, text := join(t, two), strings.Repeat("<", 1000)
+// Rules: P-51, P-74
+func TestPrivateMessagesWaitForTheirTurn(t *testing.T) {
+	one, two, jam := openJammed(t, 1000)
+	bob, local := join(t, two), join(t, one)
+	senders := []*ear{join(t, one), join(t, one), join(t, one)}
 	usersOf(one) // now it knows bob
+	line := func(i int) string { return fmt.Sprintf("privmsg a %d%s", i, strings.Repeat("x", 1000)) }
 	var replies sync.WaitGroup
-	replies.Add(senders)
-	refused := 0
+	replies.Add(len(senders))
 	one.Do(func() {
-		atOnce := true
-		for range senders {
-			one.Whisper(bob.name, hub.NewBlock([]byte("privmsg a "+text+"\n"), 1), func(err error) {
-				if atOnce && errors.Is(err, hub.ErrNoRecipient) {
-					refused++
+		for i, e := range senders {
+			one.Whisper(e.in, bob.name, hub.NewBlock([]byte(line(i)+"\n"), 1), func(err error) {
+				if dropped := i == 1; dropped != errors.Is(err, hub.ErrNoRecipient) {
+					t.Errorf("message %d: %v", i, err)
 				}
 				replies.Done()
 			})
 		}
-		atOnce = false
+		one.Drop(senders[1].in)
 	})
+	if err := local.whispers(local.name, "no turn needed"); err != nil {
+		t.Error(err)
+	}
 	jam.open()
 	replies.Wait()
-	if n := jam.asked.Load(); n > memory/4 || refused == 0 || refused == senders {
-		t.Errorf("%d bytes were on their way, and %d messages were refused", n, refused)
+	bob.hears(line(0), line(2))
+}
+
+// A node that is busy holds only a few private messages of other nodes.
+//
+// Rules: P-74
+func TestPrivateMessagesOfOtherNodes(t *testing.T) {
+	const memory, size = 42_000, 1000 // a quarter of the memory is for them
+	opts := cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1, ReadAhead: memory, Log: slog.New(slog.DiscardHandler)}
+	conn, err := cluster.Dial(t.Context(), &opts, 1)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err := join(t, one).whispers(bob.name, text); err != nil {
-		t.Errorf("afterwards: %v", err)
+	defer conn.Close()
+	busy, got := make(chan struct{}), make(chan int, 101)
+	if err := conn.Serve("node", func(question string) string { <-busy; got <- len(question); return "" }); err != nil {
+		t.Fatal(err)
+	}
+	err = cluster.Flood(conn, "node", append(slices.Repeat([]string{strings.Repeat("x", size)}, 100), ""))
+	if close(busy); err != nil {
+		t.Fatal(err)
+	}
+	held := 0
+	for n := <-got; n > 0; n = <-got {
+		held += n
+	}
+	if held == 0 || held > memory/4+size {
+		t.Errorf("it held %d bytes", held)
 	}
 }

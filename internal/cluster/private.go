@@ -34,19 +34,46 @@ type privateMessage struct {
 }
 
 // Whisper delivers b to the connection called name, on any node (P-51). The only error is
-// [hub.ErrNoRecipient]; it also stands for a missing answer, and for too many messages on their
-// way to other nodes (P-74).
-func (r *Room) Whisper(name string, b *hub.Block, reply func(error)) {
-	size := copies * len(b.Wire())
-	if r.whispering+size > r.opts.underway() && !r.hub.Has(name) {
-		reply(hub.ErrNoRecipient)
+// [hub.ErrNoRecipient]; it also stands for a missing answer.
+//
+// If too much is on its way to other nodes, b waits for its turn. Then [Room.Drop] can still free
+// it (P-74).
+func (r *Room) Whisper(from *hub.Member, name string, b *hub.Block, reply func(error)) {
+	if r.hub.Has(name) {
+		r.whisper(name, b, false, reply)
 		return
 	}
-	r.whispering += size
-	r.whisper(name, b, false, func(err error) {
-		r.whispering -= size
-		reply(err)
-	})
+	own := &pendingBlock{Block: b, from: from}
+	r.whispers, r.queued[from] = append(r.whispers, queuedWhisper{own, name, reply}), own
+	r.whisperQueued()
+}
+
+// queuedWhisper is a private message that waits for its turn.
+type queuedWhisper struct {
+	own   *pendingBlock
+	to    string
+	reply func(error)
+}
+
+// whisperQueued sends the private messages whose turn has come.
+func (r *Room) whisperQueued() {
+	for len(r.whispers) > 0 && r.whispering < r.opts.underway() {
+		w := r.whispers[0]
+		r.whispers[0], r.whispers = queuedWhisper{}, r.whispers[1:]
+		if delete(r.queued, w.own.from); w.own.Block == nil {
+			w.reply(hub.ErrNoRecipient)
+			continue
+		}
+		size, later := copies*len(w.own.Wire()), false
+		r.whispering += size
+		r.whisper(w.to, w.own.Block, false, func(err error) {
+			r.whispering -= size
+			if w.reply(err); later { // else this loop continues
+				r.whisperQueued()
+			}
+		})
+		later = true
+	}
 }
 
 // whisper tries once more if nobody has the name, unless settled is set. Before the

@@ -47,8 +47,9 @@ type Room struct {
 
 	publishing int                           // bytes in pending
 	queue      []*pendingBlock               // our own blocks that wait for room in pending, oldest first
-	queued     map[*hub.Member]*pendingBlock // the same, by sender
+	queued     map[*hub.Member]*pendingBlock // the same, and those in whispers, by sender
 	whispering int                           // bytes of memory for private messages on their way
+	whispers   []queuedWhisper               // private messages that wait for room there, oldest first
 }
 
 // Open joins a cluster, or creates it if this is the first node. The error says what is

@@ -14,7 +14,7 @@ type Cluster interface {
 	Drop(m *hub.Member)
 	Rename(m *hub.Member, name string, reply func(error))
 	Publish(from *hub.Member, b *hub.Block, reply func(n int))
-	Whisper(name string, b *hub.Block, reply func(error))
+	Whisper(from *hub.Member, name string, b *hub.Block, reply func(error))
 	// Users and Settle wait until this node has applied what other nodes have answered
 	// (P-84). With known, Users need not wait.
 	Users(known bool, reply func(line []byte))
@@ -77,7 +77,7 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 	case session.Publish:
 		r.cluster.Publish(m.in, a.Block, func(n int) { reply(session.Reply{N: n, Stored: true}) })
 	case session.Whisper:
-		r.cluster.Whisper(a.Name, a.Block, done)
+		r.cluster.Whisper(m.in, a.Name, a.Block, done)
 	case session.Users:
 		known := m.knowsNames
 		m.knowsNames = true
