@@ -117,6 +117,30 @@ func TestCrowdThatHasLeft(t *testing.T) {
 	}
 }
 
+// TestCrowdThatGivesUp has clients connect and reset while NATS stands still. The node holds only
+// those whose names are on their way.
+//
+// Rules: P-74
+func TestCrowdThatGivesUp(t *testing.T) {
+	r, names := openCounted(t)
+	defer close(names.stuck)
+	for range 32 {
+		r.Do(func() { r.Join(new(ear), staying, func(*hub.Member, string) {}) })
+		<-names.begun
+	}
+	left, gone := false, make(chan struct{})
+	r.Do(func() {
+		giveUp := r.Join(new(ear), func() bool { return left }, func(m *hub.Member, _ string) { r.Leave(m, func() { close(gone) }) })
+		left = true
+		giveUp()
+	})
+	select {
+	case <-gone:
+	case <-time.After(10 * time.Second):
+		t.Error("a client that has given up still waits for NATS")
+	}
+}
+
 // TestJoinAfterACrowd starts a node after tens of thousands of clients have connected and left. It
 // reads their names within the time that it has.
 func TestJoinAfterACrowd(t *testing.T) {

@@ -43,7 +43,7 @@ func (r *Room) Where(name string) (node string) {
 // Claim claims a name for a connection, as a claim does that reaches NATS when its
 // link has ended.
 func (r *Room) Claim(name string, conn uint64) error {
-	return r.current().claim(name, holder{identity: r.self, Conn: conn}, func() bool { return true })
+	return r.current().claim(context.Background(), name, holder{identity: r.self, Conn: conn}, func() bool { return true })
 }
 
 // Delete takes a block out of the stream, as an operator does.

@@ -271,12 +271,12 @@ func (l *link) write(e Entry) error {
 }
 
 // queue calls write when there is room in writing, which is [link.claims] or [link.releases].
-func (l *link) queue(writing chan struct{}, write func() error) error {
+func queue(ctx context.Context, writing chan struct{}, write func() error) error {
 	select {
 	case writing <- struct{}{}:
 		defer func() { <-writing }()
 		return write()
-	case <-l.ctx.Done():
+	case <-ctx.Done():
 		return errPartitioned
 	}
 }

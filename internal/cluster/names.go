@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -40,17 +41,24 @@ type member struct {
 
 // claim is a name that a member has asked for.
 type claim struct {
-	name  string
-	reply func(error)
+	name   string
+	reply  func(error)
+	giveUp func() // ends its wait for its turn
 }
 
 // Join makes to a member under the next given name (P-12, P-20). If leaving reports that it
-// does not need the name any more, the other nodes never see it.
-func (r *Room) Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Member, name string)) {
+// does not need the name any more, the other nodes never see it. Then giveUp ends its wait for its
+// turn, so that connections that have ended do not pile up while NATS stands still (P-74).
+func (r *Room) Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Member, name string)) (giveUp func()) {
 	r.joined++
 	c := &member{to: to, leaving: leaving, conn: r.joined}
 	r.conns[c.conn] = c
 	r.give(c, reply)
+	return func() {
+		if c.in == nil && c.claim != nil {
+			c.claim.giveUp()
+		}
+	}
 }
 
 // nextName returns the next given name that is free as far as this node knows. Asking NATS for each
@@ -97,16 +105,18 @@ func (r *Room) rename(c *member, name string, reply func(error)) {
 	case l == nil:
 		reply(hub.ErrNamesUnavailable)
 	default:
-		wanted, who := &claim{name, reply}, holder{r.self, c.conn, c.place}
+		ctx, giveUp := context.WithCancel(l.ctx)
+		wanted, who := &claim{name, reply, giveUp}, holder{r.self, c.conn, c.place}
 		c.claim = wanted
-		l.running.Go(func() { l.pursue(c, wanted, who) })
+		l.running.Go(func() { l.pursue(ctx, c, wanted, who) })
 	}
 }
 
 // pursue claims a name, and replies if the claim fails.
-func (l *link) pursue(c *member, wanted *claim, who holder) {
+func (l *link) pursue(ctx context.Context, c *member, wanted *claim, who holder) {
 	r := l.room
-	err := l.claim(wanted.name, who, func() bool { return c.claim == wanted && (c.in != nil || !c.leaving()) })
+	defer wanted.giveUp()
+	err := l.claim(ctx, wanted.name, who, func() bool { return c.claim == wanted && (c.in != nil || !c.leaving()) })
 	r.opts.Do(func() {
 		if c.claim != wanted {
 			return // c has the name
@@ -133,13 +143,13 @@ func (r *Room) take(c *member, name string) {
 
 // claim writes a name to the log of names, and waits until this node has applied that. It
 // stops when wanted, which runs in the loop, returns false. The errors are
-// [hub.ErrNameTaken] and errPartitioned.
-func (l *link) claim(name string, who holder, wanted func() bool) error {
+// [hub.ErrNameTaken] and errPartitioned, which also stands for the end of ctx.
+func (l *link) claim(ctx context.Context, name string, who holder, wanted func() bool) error {
 	value, _ := json.Marshal(who) // strings and numbers can be encoded
 	e := Entry{Key: name, Value: value, Guarded: true}
 	for {
 		var done bool
-		err := l.queue(l.claims, func() error {
+		err := queue(ctx, l.claims, func() error {
 			if l.room.opts.Do(func() { done = !wanted() }); done {
 				return nil
 			}
@@ -176,7 +186,7 @@ func (l *link) claim(name string, who holder, wanted func() bool) error {
 
 // release deletes a name, unless its key has changed since.
 func (l *link) release(name string, sequence uint64) {
-	_ = l.queue(l.releases, func() error {
+	_ = queue(l.ctx, l.releases, func() error {
 		return l.write(Entry{Key: name, Deleted: true, TTL: tombstone, Guarded: true, After: sequence})
 	})
 }
@@ -269,7 +279,7 @@ func (l *link) claimAgain(c *member) func() error {
 	r, name, who := l.room, c.name, holder{l.room.self, c.conn, c.place}
 	lacks := func() bool { return r.conns[c.conn] == c && c.name == name && c.sequence == 0 }
 	return func() error {
-		err := l.claim(name, who, lacks)
+		err := l.claim(l.ctx, name, who, lacks)
 		if !errors.Is(err, hub.ErrNameTaken) {
 			return err
 		}

@@ -69,6 +69,8 @@ type Member struct {
 	query *query      // the present query, or nil
 	away  int         // replies that the room still owes
 
+	giveUp func() // in a cluster: ends the wait for the first name
+
 	// These report whether this node has applied everything that other nodes answered
 	// before the last read (P-84), or will have with the next reply. All lines of one
 	// read were sent before that moment, so only the first of them has to wait.

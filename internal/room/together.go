@@ -9,7 +9,7 @@ import (
 // Cluster connects several servers into one chat; package cluster implements it. It
 // replies at once, or later in the loop.
 type Cluster interface {
-	Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Member, name string))
+	Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Member, name string)) (giveUp func())
 	Leave(m *hub.Member, reply func())
 	Drop(m *hub.Member)
 	Rename(m *hub.Member, name string, reply func(error))
@@ -68,7 +68,7 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 	done := func(err error) { reply(session.Reply{Err: err}) }
 	switch a.Kind {
 	case session.Join:
-		r.cluster.Join(m, m.Leaving, func(in *hub.Member, name string) {
+		m.giveUp = r.cluster.Join(m, m.Leaving, func(in *hub.Member, name string) {
 			m.in = in
 			reply(session.Reply{Name: name})
 		})
@@ -112,9 +112,12 @@ func (r *Together) leave(m *Member) (left bool) {
 	return left
 }
 
-// drop ends deliveries to m. It leaves only after the cluster's last reply, which may take long.
+// drop ends deliveries to m, or its wait for a name. It leaves only after the cluster's last
+// reply, which may take long.
 func (r *Together) drop(m *Member) {
 	if m.in != nil {
 		r.cluster.Drop(m.in)
+	} else if m.giveUp != nil {
+		m.giveUp()
 	}
 }

@@ -21,8 +21,9 @@ type nodes struct {
 }
 
 // Join gives every member the same name.
-func (*nodes) Join(_ hub.Recipient, _ func() bool, reply func(*hub.Member, string)) {
+func (*nodes) Join(_ hub.Recipient, _ func() bool, reply func(*hub.Member, string)) (giveUp func()) {
 	reply(new(hub.Member), "amy")
+	return nil
 }
 
 // Users records whether it has to wait.
@@ -105,5 +106,24 @@ func TestQueryAfterEOFIsProbed(t *testing.T) {
 	}
 	if m.Deadline().IsZero() {
 		t.Error("the query has no deadline")
+	}
+}
+
+// stalled is a cluster in which nobody gets a name.
+type stalled struct{ nodes }
+
+func (s *stalled) Join(hub.Recipient, func() bool, func(*hub.Member, string)) (giveUp func()) {
+	return func() { s.dropped = true }
+}
+
+// A connection that has ended counts nowhere, so it must not wait for a name.
+//
+// Rules: P-74
+func TestEndedMemberStopsJoining(t *testing.T) {
+	s := new(stalled)
+	var m room.Member
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, s, nil), conn{}, new(session.Options), new(session.Stats))
+	if m.Lost(time.Now()); !s.dropped {
+		t.Error("it still waits")
 	}
 }
