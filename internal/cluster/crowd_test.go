@@ -141,6 +141,35 @@ func TestCrowdThatGivesUp(t *testing.T) {
 	}
 }
 
+// TestLoginOfADroppedMember has a client reset while its login waits behind those of a crowd. Its
+// old name does not wait for that.
+//
+// Rules: P-11
+func TestLoginOfADroppedMember(t *testing.T) {
+	r, names := openCounted(t)
+	defer close(names.stuck)
+	go func() { names.stuck <- struct{}{} }()
+	member := join(t, r)
+	<-names.begun
+	for range 32 {
+		r.Do(func() { r.Join(new(ear), staying, func(*hub.Member, string) {}) })
+		<-names.begun
+	}
+	replied := make(chan error, 1)
+	r.Do(func() {
+		r.Rename(member.in, "amy", func(err error) { replied <- err })
+		r.Drop(member.in)
+	})
+	select {
+	case err := <-replied:
+		if err == nil {
+			t.Error("it has got the name")
+		}
+	case <-time.After(10 * time.Second):
+		t.Error("its login still waits")
+	}
+}
+
 // TestJoinAfterACrowd starts a node after tens of thousands of clients have connected and left. It
 // reads their names within the time that it has.
 func TestJoinAfterACrowd(t *testing.T) {

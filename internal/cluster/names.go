@@ -37,6 +37,7 @@ type member struct {
 	sequence uint64 // of the entry in the log of names that gives it the name; 0: none
 	place    uint64 // the sequence of its first such entry; 0: none so far
 	claim    *claim // the name that it has asked for, or nil
+	dropped  bool   // it needs no other name
 }
 
 // claim is a name that a member has asked for.
@@ -102,7 +103,7 @@ func (r *Room) rename(c *member, name string, reply func(error)) {
 	case c.in == nil && (l == nil || c.leaving()):
 		r.take(c, name)
 		reply(nil)
-	case l == nil:
+	case l == nil || c.dropped:
 		reply(hub.ErrNamesUnavailable)
 	default:
 		ctx, giveUp := context.WithCancel(l.ctx)
@@ -193,11 +194,15 @@ func (l *link) release(name string, sequence uint64) {
 
 // Drop ends deliveries to m, so that nobody gets an acknowledgement for a private message to it
 // (P-11). Unlike [Room.Leave], which is still necessary, it may be called while m waits for a reply.
-// A block of m that waits for its turn is never sent.
+// A block or a claim of m that waits for its turn is never sent.
 func (r *Room) Drop(m *hub.Member) {
 	r.hub.Leave(m)
 	if own := r.queued[m]; own != nil {
 		own.Block = nil
+	}
+	if c := r.members[m]; c != nil && c.claim != nil {
+		c.dropped = true
+		c.claim.giveUp()
 	}
 }
 
