@@ -87,6 +87,21 @@ func (c *console) pastes(shown string) {
 	c.shows(shown)
 }
 
+// A link that stalls delivers typed lines at once, as a paste without marks does.
+func TestChatPlainPublishesNoTypedCommand(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address, "--plain")
+	c.shows(`\n>`)
+	c.press("hi\r/msg bot secret\r")
+	c.shows(`> hi\[paste 1`)
+	c.press("\r")
+	hears(t, bot, client.Message{Text: "hi"})
+	c.shows(`> /msg bot secret`)
+	c.press("\r")
+	hears(t, bot, client.Message{Text: "secret", Private: true})
+}
+
 func TestChatRefusesPasteWithoutEditor(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)

@@ -128,6 +128,20 @@ func IsCommand(line string) bool {
 	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//") || strings.HasPrefix(strings.TrimSpace(line), "/msg ")
 }
 
+// CutCommand returns the part of an input that one Enter takes: a command, or the lines before
+// one. A stalled link delivers typed lines like a paste without marks, and none may reach the wrong
+// people for that. CR ends such lines, and also rest, because the user may go on typing. The lines
+// of a paste with marks end in LF.
+func CutCommand(input string) (first, rest string) {
+	lines := strings.Split(input, "\r")
+	for i := 1; i < len(lines); i++ {
+		if IsCommand(lines[i]) || IsCommand(lines[0]) && strings.TrimSpace(lines[i]) != "" {
+			return strings.Join(lines[:i], "\r"), strings.TrimRight(strings.Join(lines[i:], "\r"), "\r") + "\r"
+		}
+	}
+	return input, ""
+}
+
 // Enter runs a typed line. If it returns an error for the user, nothing has happened.
 func (c *Chat) Enter(line string) error {
 	switch {

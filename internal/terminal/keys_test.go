@@ -3,6 +3,7 @@ package terminal_test
 import (
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -53,9 +54,10 @@ func TestPresses(t *testing.T) {
 func TestUnmarked(t *testing.T) {
 	for typed, want := range map[string]string{
 		"a\r,b\r\n,c\r\x04":    "a\rb\rc\r\x04",
-		"a\r\rb\x03,,,,\rc\r":  `a["" "b" "c"]`,
-		"a\nb,c,d,e,,,h,\r":    `a["" "bcde"]` + "h\r",
-		"a\r/quit\r,,,,,,\r,b": `a["" "/quit"]` + "\rb",
+		"a\r\rb\x03,,,,\rc\r":  `a"\r\rb\rc\r"`,
+		"a\nb,c,d,e,,,h,\r":    `a"\rbcde"` + "h\r",
+		"a\r/quit\r,,,,,,\r,b": `a"\r/quit\r"` + "\rb",
+		"a\ré\x7f/b\r\x7f":     `a"\r/b\r"`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			in, keyboard := io.Pipe()
@@ -66,7 +68,7 @@ func TestUnmarked(t *testing.T) {
 					<-time.After(100 * time.Millisecond)
 				}
 			}()
-			got, err := io.ReadAll(terminal.Unmarked(in, func(lines []string) string { return fmt.Sprintf("%q", lines) }))
+			got, err := io.ReadAll(terminal.Unmarked(in, nil, strconv.Quote))
 			if string(got) != want || err != nil {
 				t.Errorf("%q: got %q, %v; want %q", typed, got, err, want)
 			}

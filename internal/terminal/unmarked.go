@@ -1,10 +1,12 @@
 package terminal
 
 import (
+	"bytes"
 	"io"
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Without marks, speed tells a paste from keys (decision 37).
@@ -21,15 +23,17 @@ func isText(key string) bool {
 }
 
 // Unmarked is [NewKeys] for a terminal that may omit the marks. If text follows Enter at once,
-// both begin a paste. Its first line has already passed as keys, so insert gets an empty one.
-func Unmarked(in io.Reader, insert func(lines []string) string) io.Reader {
+// both begin a paste. Its first line has already passed as keys. hold gets the rest, with a CR
+// for each line break, and returns the text for its place.
+func Unmarked(in io.Reader, insert func(lines []string) string, hold func(text string) string) io.Reader {
 	ahead := &lookahead{in: in}
-	return unmarked{NewKeys(ahead, insert), ahead}
+	return unmarked{NewKeys(ahead, insert), ahead, hold}
 }
 
 type unmarked struct {
 	*Keys
 	ahead *lookahead
+	hold  func(text string) string
 }
 
 func (u unmarked) Read(b []byte) (int, error) { return refill(&u.unread, u.next, b) }
@@ -39,21 +43,26 @@ func (u unmarked) next() (string, error) {
 	if enter != "\r" && enter != "\n" {
 		return enter, err
 	}
-	var paste strings.Builder
+	var paste []byte
 	// Only fast keys prolong the paste. So it ends soon if a user has typed ahead, and goes on.
 	for last, end := time.Now(), time.Now().Add(PasteGap); u.arrives(time.Until(end)); last = time.Now() {
-		if next, _ := u.in.Peek(1); paste.Len() == 0 && !isText(string(next)) {
+		if next, _ := u.in.Peek(1); len(paste) == 0 && !isText(string(next)) {
 			break
 		}
-		if key, _ := u.key(); isText(key) { // arrives has excluded an error
-			paste.WriteString(key)
+		switch key, _ := u.key(); { // arrives has excluded an error
+		case isText(key):
+			paste = append(paste, strings.ReplaceAll(key, "\n", "\r")...)
+		case key == "\x7f", key == "\b": // Backspace of a user who has typed ahead
+			if r, size := utf8.DecodeLastRune(paste); r != '\r' {
+				paste = paste[:len(paste)-size]
+			}
 		}
-		if time.Since(last) < PasteGap && strings.TrimSpace(paste.String()) != "" {
+		if time.Since(last) < PasteGap && len(bytes.TrimSpace(paste)) > 0 {
 			end = time.Now().Add(PasteStall)
 		}
 	}
-	if lines := Lines(paste.String()); len(lines) > 0 {
-		return u.insert(append([]string{""}, lines...)), nil
+	if len(bytes.TrimSpace(paste)) > 0 {
+		return u.hold("\r" + string(paste)), nil
 	}
 	return enter, nil
 }

@@ -21,13 +21,13 @@ type editor struct {
 	mode *terminal.Mode
 }
 
-// newEditor returns an editor that inserts the result of pasted for each paste.
-func newEditor(in *os.File, out io.Writer, complete completer, pasted func([]string) string) (e *editor, err error) {
+// newEditor returns an editor that stores long pastes in pasted.
+func newEditor(in *os.File, out io.Writer, complete completer, pasted *pastes) (e *editor, err error) {
 	e = new(editor)
 	if e.mode, err = terminal.MarkPastes(in, out); err != nil {
 		return nil, err
 	}
-	screen := &leftEdge{in: terminal.Unmarked(in, pasted), out: out}
+	screen := &leftEdge{in: terminal.Unmarked(in, pasted.insert, pasted.hold), out: out}
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
 		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete,
 		FuncFilterInputRune: func(r rune) (rune, bool) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"parley/internal/chat"
 	"parley/internal/terminal"
@@ -27,11 +28,27 @@ func (p *pastes) insert(lines []string) string {
 	if text := terminal.OneLine(lines); len(lines) <= 1 && len(text) <= longestInserted && !strings.HasPrefix(text, "//") {
 		return text
 	}
+	return p.label(strings.Join(lines, "\n"), len(lines))
+}
+
+// hold returns a label for a text that continues the line in the editor.
+func (p *pastes) hold(text string) string { return p.label(text, len(terminal.Lines("."+text))) }
+
+func (p *pastes) label(text string, lines int) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	label := fmt.Sprintf("[paste %d: %s]", len(p.pairs)/2+1, chat.Count(len(lines), "line"))
-	p.pairs = append(p.pairs, label, strings.Join(lines, "\n"))
+	label := fmt.Sprintf("[paste %d: %s]", len(p.pairs)/2+1, chat.Count(lines, "line"))
+	p.pairs = append(p.pairs, label, text)
 	return label
+}
+
+// show returns a text for the editor: the start of the first line, and a label for the rest.
+func (p *pastes) show(text string) string {
+	shown := text[:min(strings.IndexAny(text+"\r", "\r\n"), longestInserted)]
+	for len(shown) < len(text) && !utf8.RuneStart(text[len(shown)]) {
+		shown = shown[:len(shown)-1]
+	}
+	return terminal.OneLine([]string{shown}) + p.hold(text[len(shown):])
 }
 
 func (p *pastes) expand(line string) string {
@@ -40,17 +57,27 @@ func (p *pastes) expand(line string) string {
 	return strings.NewReplacer(p.pairs...).Replace(line)
 }
 
-// submit is [chat.Chat.Enter] for a line that may have labels. Their text is never a command.
+// submit is [chat.Chat.Enter] for a line that may have labels. It runs no command from
+// them, but leaves one that the user may have typed in the editor.
 func (d *display) submit(line string) error {
-	switch text := d.pastes.expand(line); {
-	case text == line:
+	text := d.pastes.expand(line)
+	if text == line {
 		return d.Enter(line)
+	}
+	text, rest := chat.CutCommand(text)
+	if rest != "" {
+		d.editor.SetDefault(d.pastes.show(rest))
+	}
+	switch {
 	case chat.IsCommand(line): // after "/msg bob ", no line may go to everyone
 		return d.Enter(terminal.OneLine(terminal.Lines(text)))
 	case d.Paste != nil:
 		return errors.New("another paste is still leaving; try again later")
 	}
-	d.SendPaste(terminal.Lines(d.pastes.expand(strings.TrimPrefix(line, "/"))))
+	if strings.HasPrefix(line, "/") {
+		text = text[1:]
+	}
+	d.SendPaste(terminal.Lines(text))
 	return nil
 }
 

@@ -70,7 +70,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	defer cancel()
 	next, restore, suspended := scanner(opts.In), func() {}, make(chan os.Signal, 1)
 	if opts.Terminal != nil {
-		if d.editor, err = newEditor(opts.Terminal, opts.Out, d.completer(ctx), d.pastes.insert); err != nil {
+		if d.editor, err = newEditor(opts.Terminal, opts.Out, d.completer(ctx), &d.pastes); err != nil {
 			return err
 		}
 		next, restore, d.opts.Out = d.editor.ReadLine, d.editor.close, d.editor

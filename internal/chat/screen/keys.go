@@ -79,7 +79,7 @@ func (m *model) edit(key tea.KeyPressMsg) {
 	case name == "enter":
 		m.submit()
 	case name == "ctrl+j" && !empty: // ends a line that was pasted without marks, or typed before the start
-		input.insert("\n")
+		input.insert("\r")
 	case name == "ctrl+d" && empty:
 		m.enter("/quit")
 	case name == "tab":
@@ -106,16 +106,23 @@ func (m *model) enter(line string) (ok bool) {
 	return err == nil
 }
 
-// submit runs the input. After a mistake it stays, so that the user can correct it.
+// submit runs the input, or its first part. After a mistake it stays, so that the user can
+// correct it.
 func (m *model) submit() {
 	t := m.tab()
-	line, top := t.input.text(), t.top
+	top := t.top
+	line, rest := chat.CutCommand(t.input.text())
 	switch lines := terminal.Lines(line); {
 	case len(lines) > 1 && !chat.IsCommand(line):
-		m.sendLines(terminal.Lines(strings.TrimPrefix(line, "/")))
+		if m.sendLines(terminal.Lines(strings.TrimPrefix(line, "/"))) {
+			t.input.set(rest)
+		}
 	case m.enter(strings.Join(lines, " ")):
 		t.remember(line)
 		t.input.set("")
+		if next := &m.tab().input; rest != "" { // the command may have opened another conversation
+			next.set(rest + next.text())
+		}
 		if m.mode == typing && t.top == top { // unless the command has moved the view
 			t.held = false
 		}
@@ -155,14 +162,15 @@ func (m *model) paste(text string) {
 	}
 	m.resume()
 	m.notice = ""
-	switch input := &m.tab().input; {
+	input := &m.tab().input
+	switch _, command := chat.CutCommand(input.text()); {
 	case len(lines) <= pasteLines && len(text) <= pasteBytes:
 		text = strings.Join(lines, "\n")
 		if input.left == "" && strings.HasPrefix(text, "//") {
 			input.insert("/") // Enter removes it
 		}
 		input.insert(text)
-	case chat.IsCommand(input.text()): // after "/msg bob ", it must not go to everyone
+	case chat.IsCommand(input.text()), command != "": // after "/msg bob ", it must not go to everyone
 		m.notice = m.bad.of("too long for a command; open the conversation, then paste")
 	case len(lines) > 0:
 		m.mode, m.pasted = confirming, terminal.Lines(strings.TrimPrefix(input.left, "/")+text+input.right)
@@ -179,8 +187,8 @@ func (m *model) confirm(key string) {
 	}
 }
 
-// sendLines sends lines that include the input.
-func (m *model) sendLines(lines []string) {
+// sendLines sends lines that include the input, or says why it cannot.
+func (m *model) sendLines(lines []string) (ok bool) {
 	switch {
 	case m.Paste != nil:
 		m.notice = m.bad.of("another paste is still leaving; Esc stops it")
@@ -190,7 +198,9 @@ func (m *model) sendLines(lines []string) {
 		m.SendPaste(lines)
 		m.replaceInput("")
 		m.tab().held = false
+		return true
 	}
+	return false
 }
 
 // focused returns the pane that keys move.

@@ -146,7 +146,7 @@ func TestInput(t *testing.T) {
 		"日e\u0301本<left><back>x":           "日x本",
 		"one two^w^a>":                     ">one ",
 		"??":                               "?",
-		"^jone^jtwo":                       "one\ntwo",
+		"^jone^jtwo":                       "one\rtwo",
 		"why?":                             "why?",
 		"?change name<enter>":              "/login ",
 		"/dance<enter>":                    "/dance",

@@ -16,13 +16,16 @@ func TestUnmarked(t *testing.T) {
 		input string
 		sent  bool
 	}{
-		"a\r,b":                {"b", true},
-		"a\r\n,":               {"", true},
-		"a\r<b":                {"b", true},
-		"/quit\r\rb\t/quit\r,": {"/quit\n\nb\t/quit\n", false},
-		"a\rb,,,,\r/quit\r,":   {"a\nb\n/quit\n", false},
-		"a\r/quit\r,,,,,,\r,":  {"", true},
-		"a\rb,c,d,e,f,g,\r,":   {"", true},
+		"a\r,b":                   {"b", true},
+		"a\r\n,":                  {"", true},
+		"a\r<b":                   {"b", true},
+		"/quit\r\rb\t/quit\r,":    {"/quit\r\rb\t/quit\r", false},
+		"a\rb,,,,\r/quit\r,":      {"a\rb\r/quit\r", false},
+		"a\r/quit\r,,,,,,\r,":     {"/quit\r", true},
+		"a\rb\r,,,,,,/msg c d\r,": {"/msg c d\r", true},
+		"/msg c d\re,,,,,,\r,":    {"e\r", true},
+		"a\n/msg c d\n\r,":        {"/msg c d\r", true},
+		"a\rb,c,d,e,f,g,\r,":      {"", true},
 	} {
 		m, now := online(80, 24), time.Now()
 		u := &unmarked{Model: m}
