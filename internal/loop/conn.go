@@ -176,7 +176,7 @@ func (c *Conn) tend() {
 		c.link.endStream(c.peer.Dropped())
 	}
 	c.queue()
-	c.loop.timers.hasten(c, c.peer.Deadline())
+	c.loop.timers.hasten(c, c.nextAlarm())
 }
 
 // write sends as much output as the network takes.
@@ -220,17 +220,30 @@ func (c *Conn) sent(iov [][]byte, n int) {
 	}
 }
 
-// tryAgain writes although the kernel has not reported room. The kernel reports it only
-// when there is much, but a slow reader has taken bytes all the time (P-71c). tryAgain
-// reports whether it has tried.
-func (c *Conn) tryAgain() bool {
-	if c.writable || c.link.busy() {
-		return false
+// retry is the time between two calls of tryAgain. A byte counts as taken when a write finds its
+// room, so the write timeout may begin that much later.
+const retry = time.Second
+
+// lacksRoom reports whether output waits until the kernel reports room.
+func (c *Conn) lacksRoom() bool { return !c.writable && !c.link.busy() }
+
+// nextAlarm returns when the loop must look at the connection again; zero is never.
+func (c *Conn) nextAlarm() time.Time {
+	at := c.peer.Deadline()
+	if c.lacksRoom() && at.Sub(c.loop.now) > retry {
+		return c.loop.now.Add(retry)
 	}
-	c.writable = true
-	c.write()
-	c.Touch()
-	return true
+	return at
+}
+
+// tryAgain writes although the kernel has not reported room. The kernel reports it only
+// when there is much, but a slow reader has taken bytes all the time (P-71c).
+func (c *Conn) tryAgain() {
+	if c.lacksRoom() {
+		c.writable = true
+		c.write()
+		c.Touch()
+	}
 }
 
 func (c *Conn) close() {

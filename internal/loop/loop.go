@@ -300,12 +300,9 @@ func (l *Loop) expire() {
 		if c == nil {
 			return
 		}
-		at := c.peer.Deadline()
-		if isDue(at, l.now) && c.tryAgain() {
-			at = c.peer.Deadline()
-		}
-		if !isDue(at, l.now) {
-			l.timers.set(c, at) // the deadline has moved since
+		c.tryAgain()
+		if at := c.nextAlarm(); !isDue(at, l.now) {
+			l.timers.set(c, at) // the deadline is later, or has moved since
 			continue
 		}
 		c.peer.Timeout(l.now)

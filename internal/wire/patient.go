@@ -61,7 +61,7 @@ func (p *Patient) SetReadDeadline(t time.Time) error {
 
 // attempts is how often a write tries again within its timeout. A kernel reports room
 // only when there is much of it; trying finds the little room that a slow reader makes.
-const attempts = 4
+const attempts = 10
 
 // Write fails after the timeout if the peer takes nothing.
 func (p *Patient) Write(b []byte) (written int, err error) {
