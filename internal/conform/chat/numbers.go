@@ -48,6 +48,13 @@ var numbers = []*conform.Check{
 		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close"},
 		TestServer: outboxLimit,
 	},
+	{
+		ID: "write-timeout", Rule: proto.P71, Step: conform.ExtraStep, Strict: true,
+		Title:      "A client that reads none of its answers is disconnected after 10 s, neither earlier nor much later",
+		Hint:       "Give each write a deadline, and start it again whenever the client has taken a byte. A limit for the queue is not enough.",
+		Needs:      []string{"two-in-one-segment", "users"},
+		TestServer: writeTimeout,
+	},
 }
 
 // joining is how long a silent connection may take to become a member (P-12).
@@ -274,4 +281,51 @@ func overflow(t *conform.ServerT, alice *conform.Peer, attempt int) (published, 
 	}
 	reader.Reset()
 	return published, 0
+}
+
+// writeTimeout fills the buffers with a client's own answers, which P-71(b) does not count. So the
+// check sends nothing to others, and can wait at the same time as those of the spam filter.
+func writeTimeout(t *conform.ServerT) {
+	alice, fence := member(t, "alice"), t.Fence().Command
+	commands := floodSpeakers * 10 * floodLine / len(usual(t, alice, fence)+"\n")
+	patience := noticing + min(timeToAnswer(t, alice, commands), stalling) // large buffers take that long to fill
+	reader := t.DialUnread("stalled", nil)
+	reader.Send("sync", "login "+reader.Name) // the messages of other checks go to its inbox
+	isGone := func() bool { return !slices.Contains(namesAsked(alice), reader.Name) }
+	for range again(t, t.Timeout()) {
+		if !isGone() {
+			break
+		}
+	}
+	if isGone() {
+		t.Skip("it requires a login in sync mode, which failed: see the checks of P-22 and P-40")
+	}
+	t.Note("The client stalled sends %s %d times, and reads no answer.", conform.Quote(fence+"\n"), commands)
+	expected := fmt.Sprintf("%s to stay in `users` for %v, and to be gone after %v", reader.Name, stalling, noticing)
+	began, counted := time.Now(), t.Clock()
+	reader.TrySend(strings.Repeat(fence+"\n", commands)) // the server stops reading, as P-71(a) says
+	for range again(t, patience-(t.Clock()-counted)) {
+		if !isGone() {
+			continue
+		}
+		if took := time.Since(began); took < stalling*19/20 { // a busy machine only makes it longer
+			t.Fail(conform.Closed, expected, "it was gone after %v", took.Round(100*time.Millisecond))
+		}
+		return
+	}
+	t.Fail(conform.WrongLine, expected, "it is still there")
+}
+
+// timeToAnswer estimates from a sample how long the server needs for n fence commands.
+func timeToAnswer(t *conform.ServerT, p *conform.Peer, n int) time.Duration {
+	const sample = 500
+	began, answers := time.Now(), 0
+	p.SendTogether(slices.Repeat([]string{t.Fence().Command}, sample)...)
+	for range p.Lines(t.Timeout()) {
+		if answers++; answers == sample {
+			return time.Since(began) * time.Duration(n) / sample
+		}
+	}
+	t.Skip("it requires answers to %d commands in one segment, but only %d came", sample, answers)
+	return 0
 }

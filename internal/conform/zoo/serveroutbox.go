@@ -2,6 +2,7 @@ package zoo
 
 import (
 	"errors"
+	"math"
 	"net"
 	"os"
 	"sync"
@@ -17,8 +18,8 @@ const (
 
 // outbox has the data to send to one connection. Adding to it never waits for the client.
 type outbox struct {
-	patient bool // only in flawed servers: without limits and timeouts
-	limit   int  // for others
+	limit   int           // for others
+	timeout time.Duration // for a client that takes no byte
 
 	mu       sync.Mutex // guards all below
 	changed  *sync.Cond
@@ -35,8 +36,14 @@ type part struct {
 }
 
 func newOutbox(f flaws) *outbox {
-	o := &outbox{patient: f.has("never-cuts-the-silent"), limit: maxOthersWaiting}
+	o := &outbox{limit: maxOthersWaiting, timeout: stallTimeout}
 	switch {
+	case f.has("never-cuts-the-silent"):
+		o.limit, o.timeout = math.MaxInt, time.Hour
+	case f.has("write-timeout-of-1-h"):
+		o.timeout = time.Hour
+	case f.has("write-timeout-of-1-s"):
+		o.timeout = time.Second
 	case f.has("outbox-of-256-kib"):
 		o.limit /= 4
 	case f.has("outbox-of-2-mib"):
@@ -50,7 +57,7 @@ func newOutbox(f flaws) *outbox {
 func (o *outbox) add(data string, others bool) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.broken || others && o.others+len(data) > o.limit && !o.patient {
+	if o.broken || others && o.others+len(data) > o.limit {
 		return false
 	}
 	o.parts = append(o.parts, part{data, others})
@@ -98,7 +105,7 @@ func (o *outbox) write(conn net.Conn) {
 		if len(parts) == 0 {
 			return
 		}
-		if !o.send(conn, join(parts)) {
+		if !send(conn, join(parts), o.timeout) {
 			o.fail()
 			_ = conn.Close() // ends the reader too
 			return
@@ -144,23 +151,18 @@ func join(parts []part) []byte {
 	return data
 }
 
-func (o *outbox) send(conn net.Conn, data []byte) bool {
-	if !o.patient {
-		return send(conn, data)
-	}
-	_, err := conn.Write(data)
-	return err == nil
-}
-
-// send writes data to a client that reads some of it now and then, however slowly.
-func send(conn net.Conn, data []byte) bool {
-	for len(data) > 0 {
-		_ = conn.SetWriteDeadline(time.Now().Add(stallTimeout))
+// send writes data to a client that reads some of it now and then, however slowly. A write does
+// not say when the client took its last byte, so each has only a part of the timeout.
+func send(conn net.Conn, data []byte, timeout time.Duration) bool {
+	for taken := time.Now(); len(data) > 0; {
+		_ = conn.SetWriteDeadline(time.Now().Add(timeout / 20))
 		n, err := conn.Write(data)
-		if err != nil && (n == 0 || !errors.Is(err, os.ErrDeadlineExceeded)) {
+		if data = data[n:]; n > 0 {
+			taken = time.Now()
+		}
+		if err != nil && (time.Since(taken) >= timeout || !errors.Is(err, os.ErrDeadlineExceeded)) {
 			return false
 		}
-		data = data[n:]
 	}
 	return true
 }

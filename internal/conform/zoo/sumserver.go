@@ -51,7 +51,7 @@ func (s sum) serve(conn net.Conn) error {
 		switch {
 		case s.has("sum-dies-of-letters") && strings.ContainsAny(request, "abcdefghijklmnopqrstuvwxyz"):
 			return errors.New("invalid literal for int()")
-		case !send(conn, []byte(answer)), s.has("sum-closes-at-an-error") && answer == noSum+"\n":
+		case !send(conn, []byte(answer), stallTimeout), s.has("sum-closes-at-an-error") && answer == noSum+"\n":
 			return nil
 		}
 	}
@@ -60,17 +60,17 @@ func (s sum) serve(conn net.Conn) error {
 // welcome sends what a correct server does not send to a new client.
 func (s sum) welcome(conn net.Conn) {
 	if s.has("sum-greets") {
-		send(conn, []byte("welcome\n"))
+		send(conn, []byte("welcome\n"), stallTimeout)
 	}
 	if s.has("sum-prompts") {
-		send(conn, []byte(prompt))
+		send(conn, []byte(prompt), stallTimeout)
 	}
 }
 
 // part sends what a correct server does not send after game over.
 func (s sum) part(conn net.Conn) {
 	if s.has("sum-says-goodbye") {
-		send(conn, []byte("bye\n"))
+		send(conn, []byte("bye\n"), stallTimeout)
 	}
 }
 
