@@ -82,10 +82,8 @@ func TestFilesWithoutVerdict(t *testing.T) {
 			} else {
 				args = slices.Concat(args, files)
 			}
-			for _, file := range []string{"j.xml", "g.json", "h.html"} {
-				if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.Repeat("old ", 1<<12)), 0o600); err != nil {
-					t.Fatal(err)
-				}
+			for at := 2; at < len(files); at += 2 {
+				writeOldReport(t, files[at], files[at+1])
 			}
 			if code := run(t.Context(), args, world{out: &out, err: &errs}); code != exitNoVerdict || errs.Len() == 0 {
 				t.Errorf("exit code %d: %s", code, errs.String())
@@ -104,18 +102,27 @@ func TestFilesWithoutVerdict(t *testing.T) {
 	}
 }
 
+// writeOldReport writes a report of this flag, which ends in the word "old" many times.
+func writeOldReport(t *testing.T, flag, file string) {
+	t.Helper()
+	var report bytes.Buffer
+	run(t.Context(), []string{"check", "server", "--step", "98", flag, "-"}, world{out: &report, err: io.Discard})
+	if err := os.WriteFile(file, []byte(report.String()+strings.Repeat("old ", 1<<12)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // If one file cannot be written, the others still lose their old grades.
 func TestOneFileOfTwo(t *testing.T) {
 	for _, flag := range []string{"--html", "--junit", "--gradescope"} {
 		other := map[string]string{"--html": "--junit", "--junit": "--gradescope", "--gradescope": "--html"}[flag]
 		file := filepath.Join(t.TempDir(), "old.json")
-		if err := os.WriteFile(file, []byte("old"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeOldReport(t, other, file)
 		var errs bytes.Buffer
 		code := run(t.Context(), []string{"check", "server", flag, t.TempDir(), other, file}, world{out: io.Discard, err: &errs})
 		written, err := os.ReadFile(file)
-		if code != exitNoVerdict || !strings.Contains(errs.String(), flag) || err != nil || !bytes.Contains(written, []byte("No verdict")) {
+		if code != exitNoVerdict || !strings.Contains(errs.String(), flag) || err != nil ||
+			!bytes.Contains(written, []byte("No verdict")) || bytes.Contains(written, []byte("old ")) {
 			t.Errorf("exit code %d, %q; the file of %s: %v, %q", code, errs.String(), other, err, written)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/vt"
 	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
@@ -32,6 +33,10 @@ type console struct {
 func newConsole(t *testing.T, setting string, args ...string) *console {
 	t.Helper()
 	c := &console{t: t, program: exec.Command("parley", args...), screen: vt.NewEmulator(110, 24)}
+	c.screen.RegisterCsiHandler('r', func(margins ansi.Params) bool { // the emulator would panic at the next scroll
+		bottom, _, _ := margins.Param(1, 0)
+		return bottom > c.screen.Height()
+	})
 	c.program.Env = []string{"TERM=xterm-256color", setting}
 	var err error
 	if c.pty, err = pty.StartWithSize(c.program, &pty.Winsize{Cols: 110, Rows: 24}); err != nil {
@@ -123,4 +128,11 @@ func (c *console) exits(code int) {
 	if err := c.program.Wait(); c.program.ProcessState.ExitCode() != code {
 		c.t.Errorf("got %v, want exit code %d", err, code)
 	}
+}
+
+// A program may still draw for the size before a resize.
+func TestConsoleSurvivesOldMargins(t *testing.T) {
+	c := newConsole(t, "", "version")
+	c.resize(20, 5)
+	c.Write([]byte("\x1b[2;14r\x1b[4S"))
 }
