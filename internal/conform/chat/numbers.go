@@ -236,12 +236,10 @@ const (
 func outboxLimit(t *conform.ServerT) {
 	alice := member(t, "alice")
 	wrong := t.InTime(func(attempt int) string {
-		began := time.Now()
-		published, arrived := overflow(t, alice, attempt)
-		lost := published - arrived
+		published, lost, stalled := overflow(t, alice, attempt)
 		switch {
 		case outboxBytes <= published && published <= outboxMost, outboxLeast <= lost && lost <= outboxMost:
-		case time.Since(began) >= stalling && lost < outboxLeast:
+		case stalled >= stalling && lost < outboxLeast:
 			t.Note("That took so long that the server may have disconnected it for its silence.")
 		case lost > outboxMost:
 			return fmt.Sprintf("the server stored about %d KiB for it, or more", lost>>10)
@@ -256,31 +254,36 @@ func outboxLimit(t *conform.ServerT) {
 }
 
 // overflow publishes until a client that does not read is gone, or until the flood ends. It
-// returns the bytes published, and those that the client still gets after its end.
-func overflow(t *conform.ServerT, alice *conform.Peer, attempt int) (published, arrived int) {
+// returns the bytes published, and those that the client never gets. For at most stalled, the
+// buffers on the way were full.
+func overflow(t *conform.ServerT, alice *conform.Peer, attempt int) (published, lost int, stalled time.Duration) {
+	const round = 10 * floodLine // the bytes of one speaker
+	var began []time.Time        // of each round
 	reader := unread(t, fmt.Sprintf("paused%d", attempt), nil, alice)
 	reader.Send("login "+reader.Name, "msg "+t.Text("I have a name"))
 	heardPublicly(t, alice, t.Text("I have a name"))
 	t.Note("The client %s reads nothing. Others publish messages of %d bytes until it is not in the list.", reader.Who, floodLine)
 	for range t.AllOf(floodSpeakers, "speakers") {
-		sent, _ := talk(t, slices.Values([]int{published / (10 * floodLine)}), alice, reader) // other checks judge delays
-		published += len(sent) * floodLine
+		began = append(began, time.Now())
+		talk(t, slices.Values([]int{published / round}), alice, reader) // other checks judge delays
+		published += round
 		var patience time.Duration
-		if attempt > 1 && published <= outboxMost && published+len(sent)*floodLine > outboxMost {
+		if attempt > 1 && published <= outboxMost && published+round > outboxMost {
 			patience = afterLeaving(t) // the list may be late (P-11)
 		}
 		for range again(t, patience) {
 			if !slices.Contains(namesAsked(alice), reader.Name) {
+				gone, arrived := time.Now(), 0
 				reader.Read()
 				for line := range reader.Lines(t.Timeout()) {
 					arrived += len(line) + 1
 				}
-				return published, arrived
+				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)])
 			}
 		}
 	}
 	reader.Reset()
-	return published, 0
+	return published, published, 0
 }
 
 // writeTimeout fills the buffers with a client's own answers, which P-71(b) does not count. So the
