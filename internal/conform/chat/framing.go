@@ -189,7 +189,11 @@ func lineEnd(t *conform.ServerT) {
 // may read both at once. The text before the CR must reach bob and get one answer.
 func crlf(t *conform.ServerT, ends ...string) {
 	peers := room(t, "alice", "bob")
-	for i := range 3 {
+	lines := 3
+	if len(ends) > 1 {
+		lines = 9 // see minSplits; one more could be spam
+	}
+	for i := range t.UpTo(lines, "lines") {
 		endsInCR(t, peers[0], peers[1], t.Text(fmt.Sprintf("with a CR at the end %d", i+1)), ends)
 	}
 }
