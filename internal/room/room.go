@@ -106,11 +106,9 @@ func (m *Member) Deliver(b *hub.Block) {
 	m.conn.Touch()
 }
 
-// NameLost ends the session: its name now belongs to another member.
-func (m *Member) NameLost() {
-	m.Session.Stop(m.out.Now(), session.NameLost)
-	m.conn.Touch()
-}
+// NameLost ends the session: its name now belongs to another member. Lines that wait have no
+// effect, because it would send and receive under that name meanwhile.
+func (m *Member) NameLost() { m.Expel(session.NameLost, "") }
 
 // Stop ends the session in order because the server stops, and cancels its query.
 func (m *Member) Stop() {

@@ -127,3 +127,17 @@ func TestEndedMemberStopsJoining(t *testing.T) {
 		t.Error("it still waits")
 	}
 }
+
+// A member that has lost its name must not receive or send under it, even if lines of it still wait.
+// A login among them would never end, because the cluster has forgotten the connection.
+//
+// Rules: P-11, P-21
+func TestLostNameEndsTheSessionAtOnce(t *testing.T) {
+	n := new(nodes)
+	var m room.Member
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Receive(time.Now(), []byte("msg hi\nlogin bob\n"))
+	if m.NameLost(); !n.dropped || m.State() != session.Draining {
+		t.Errorf("dropped: %v, state %v", n.dropped, m.State())
+	}
+}
