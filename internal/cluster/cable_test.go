@@ -17,6 +17,7 @@ type cable struct {
 	listener net.Listener
 	to       string
 	running  sync.WaitGroup
+	frozen   sync.RWMutex // while it is locked, nothing passes
 
 	mu    sync.Mutex // guards all below
 	whole bool
@@ -57,12 +58,24 @@ func (c *cable) accept() {
 		}
 		for _, pair := range [][2]net.Conn{{near, far}, {far, near}} {
 			c.running.Go(func() {
-				_, _ = io.Copy(pair[0], pair[1])
+				_, _ = io.Copy(plug{pair[0], c}, pair[1])
 				_ = near.Close()
 				_ = far.Close()
 			})
 		}
 	}
+}
+
+// plug is one end of a cable.
+type plug struct {
+	io.Writer
+	of *cable
+}
+
+func (e plug) Write(b []byte) (int, error) {
+	e.of.frozen.RLock()
+	e.of.frozen.RUnlock() //nolint:staticcheck // it only waits
+	return e.Writer.Write(b)
 }
 
 // hold notes the ends of a connection, unless the cable is cut.

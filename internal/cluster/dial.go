@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -42,13 +44,33 @@ type remote struct {
 	conn    *nats.Conn
 	js      jetstream.JetStream
 	streams [2]jetstream.Stream // by Log
+	broken  atomic.Bool         // the library has lost its connection
 }
 
-// dialer gives up when its context ends.
+// dialer gives up when its context ends. The library holds its lock while it connects or writes,
+// and then its requests ignore their contexts. So neither may take long (P-11, P-73).
 type dialer struct{ ctx context.Context } //nolint:containedctx // the library's interface has none
 
-func (d dialer) Dial(network, address string) (net.Conn, error) {
-	return (&net.Dialer{Timeout: attempt}).DialContext(d.ctx, network, address)
+// Dial tries the addresses of a host in random order.
+func (d dialer) Dial(network, address string) (conn net.Conn, err error) {
+	host, port, _ := net.SplitHostPort(address) // the lookup refuses an empty host
+	ips, err := net.DefaultResolver.LookupIPAddr(d.ctx, host)
+	for _, i := range rand.Perm(len(ips)) {
+		conn, err = (&net.Dialer{Timeout: attempt}).DialContext(d.ctx, network, net.JoinHostPort(ips[i].String(), port))
+		if err == nil {
+			return impatient{conn}, nil
+		}
+	}
+	return nil, err
+}
+
+// impatient is a connection that closes if a write takes too long. After a mere timeout, the next
+// write would wait again.
+type impatient struct{ net.Conn }
+
+func (c impatient) Write(b []byte) (int, error) {
+	defer time.AfterFunc(attempt, func() { _ = c.Close() }).Stop()
+	return c.Conn.Write(b)
 }
 
 // dial connects to NATS until ctx ends, and finds both logs or creates them. The first
@@ -80,7 +102,10 @@ func (n *remote) connect(ctx context.Context) (err error) {
 	reported := "" // of the library's goroutine for these handlers
 	opts := []nats.Option{
 		nats.Name("parley node " + n.opts.Node),
-		nats.SetCustomDialer(dialer{ctx}), nats.Timeout(attempt),
+		nats.SetCustomDialer(dialer{ctx}), nats.SkipHostLookup(), nats.Timeout(attempt),
+		// To ask the library for its state would need its lock.
+		nats.DisconnectErrHandler(func(*nats.Conn, error) { n.broken.Store(true) }),
+		nats.ReconnectHandler(func(*nats.Conn) { n.broken.Store(false) }),
 		nats.MaxReconnects(-1), nats.ReconnectWait(retryPause), nats.ReconnectBufSize(-1),
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
 		nats.IgnoreAuthErrorAbort(), // else a NATS that refuses us twice is never asked again
@@ -192,7 +217,7 @@ func mayPass(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded)
 }
 
-func (n *remote) Connected() bool { return n.conn.IsConnected() }
+func (n *remote) Connected() bool { return !n.broken.Load() }
 func (n *remote) Server() string  { return forPeople(n.conn.ConnectedUrl()) }
 func (n *remote) Close()          { n.conn.Close() }
 

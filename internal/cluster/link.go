@@ -227,11 +227,14 @@ func (l *link) watch() {
 	opts := &l.room.opts
 	l.every(opts.Lease*3/10, l.lease)
 	l.every(Patience/4, l.checkMessages)
-	seen := time.Now()
+	var lost time.Time // since when no server can be reached, at least; else zero
 	l.every(opts.Grace/8, func() error {
-		if l.nats.Connected() {
-			seen = time.Now()
-		} else if time.Since(seen) >= opts.Grace {
+		switch {
+		case l.nats.Connected():
+			lost = time.Time{}
+		case lost.IsZero():
+			lost = time.Now()
+		case time.Since(lost) > opts.Grace:
 			l.fail(errors.New("no NATS server can be reached"))
 		}
 		return nil

@@ -1,0 +1,57 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/cluster"
+	"parley/internal/hub"
+)
+
+// TestNATSTakesNothing sends more than the kernel buffers to a NATS that has stopped reading. The
+// library holds its lock during a write, so all requests and a stop wait for that.
+//
+// Rules: P-11, P-73
+func TestNATSTakesNothing(t *testing.T) {
+	wire := newCable(t, startNATS(t, t.TempDir(), 0))
+	r := open(t, nil, cluster.Options{URLs: wire.url(), Grace: 100 * time.Millisecond})
+	a := join(t, r)
+	wire.frozen.Lock()
+	defer wire.frozen.Unlock()
+	line := []byte("msg a " + strings.Repeat("x", 500<<10) + "\n")
+	r.Do(func() {
+		for range 32 {
+			r.Publish(a.in, hub.NewBlock(line, 1), func(int) {})
+		}
+	})
+	replied := make(chan struct{})
+	r.Do(func() { r.Settle(func() { close(replied) }) })
+	select {
+	case <-replied:
+	case <-time.After(40 * time.Second):
+		t.Error("the node still waits for NATS")
+	}
+}
+
+// TestNameServerDoesNotAnswer stops a node while it looks up the host of NATS.
+//
+// Rules: P-73
+func TestNameServerDoesNotAnswer(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	usual := net.DefaultResolver
+	defer func() { net.DefaultResolver = usual }()
+	late, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		stop()
+		<-late.Done()
+		return nil, errors.New("no answer")
+	}}
+	if _, err := cluster.Dial(ctx, &cluster.Options{URLs: "nats://nats.example:4222"}, 1); err == nil || late.Err() != nil {
+		t.Errorf("it has waited for the name server: %v", err)
+	}
+}
