@@ -198,3 +198,20 @@ func TestGivenNamesInUseAreSkipped(t *testing.T) {
 		t.Errorf("it has the name %s, and has first claimed %s", got, first)
 	}
 }
+
+// TestPartitionEndsDuringACrowd has a client connect while the node claims its names again. If the
+// node waited for that name too, a stream of clients would keep it partitioned.
+//
+// Rules: P-11, P-71
+func TestPartitionEndsDuringACrowd(t *testing.T) {
+	r, names := openCounted(t)
+	defer close(names.stuck)
+	r.Interrupt()
+	join(t, r)
+	<-names.begun
+	r.Do(func() {
+		r.Join(new(ear), staying, func(*hub.Member, string) {})
+		names.stuck <- struct{}{} // for the first: the other claim needs the loop
+	})
+	eventually(t, "the partition has ended", func() bool { return r.Partitioned() == nil })
+}

@@ -27,6 +27,9 @@ func (r *Room) Crash() {
 	r.running.Wait()
 }
 
+// Interrupt ends the link, as a failure of NATS does.
+func (r *Room) Interrupt() { r.current().fail(errPartitioned) }
+
 // Server is the NATS server that a node is connected to.
 func (r *Room) Server() string { return r.current().nats.Server() }
 

@@ -97,6 +97,9 @@ func (r *Room) Rename(m *hub.Member, name string, reply func(error)) {
 // A new member that is leaving gets it in the same way, until the reply.
 func (r *Room) rename(c *member, name string, reply func(error)) {
 	l := r.live()
+	if c.in == nil && r.early != nil && r.early.ctx.Err() == nil {
+		l = r.early
+	}
 	switch {
 	case r.hub.Has(name):
 		reply(hub.ErrNameTaken)
@@ -298,8 +301,12 @@ func (l *link) claimAgain(c *member) func() error {
 	}
 }
 
-// enter claims the names of all our members, then ends the partition.
+// enter claims the names of all our members, then ends the partition. New members claim theirs
+// meanwhile as usual. Otherwise a stream of them would always leave a name to claim.
 func (l *link) enter() error {
+	r := l.room
+	r.opts.Do(func() { r.early = l })
+	defer r.opts.Do(func() { r.early = nil })
 	for {
 		missing := l.missing()
 		if missing == nil {

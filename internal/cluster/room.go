@@ -34,6 +34,7 @@ type Room struct {
 	// Owned by the loop; others use [Options.Do].
 	hub     *hub.Hub // our own members
 	link    *link    // the newest one; when it has ended, the node is partitioned
+	early   *link    // the next one, while it claims the names of our members; else nil
 	members map[*hub.Member]*member
 	conns   map[uint64]*member // the same, and those that are joining
 	joined  uint64             // number of connections so far
