@@ -224,6 +224,9 @@ func (s *Session) privmsg(now time.Time, c proto.Command) Answer {
 	if refusal := s.refusal(now); refusal != "" {
 		return say(refusal)
 	}
+	if !proto.ValidName(c.Name) {
+		return say(proto.MsgNoRecipient)
+	}
 	if string(c.Name) == s.name {
 		s.flush() // the message must not overtake the answers before it
 	}

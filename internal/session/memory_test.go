@@ -398,3 +398,17 @@ func TestOutboxDoesNotHoldOwnMessages(t *testing.T) {
 	}
 	r.endAll()
 }
+
+// The recipient in a request counts nowhere, so one that cannot be a name must not wait for a cluster.
+//
+// Rules: P-52, P-74
+func TestImpossibleRecipientDoesNotWait(t *testing.T) {
+	r := newRoom(t)
+	p := r.join()
+	p.send("login amy\n")
+	r.instead = func(session.Ask) (session.Reply, bool, bool) { return session.Reply{}, false, true }
+	p.send("privmsg " + strings.Repeat("n", 16_000) + " hi\n")
+	if p.take(1000); p.got != proto.LoginOK+proto.MsgNoRecipient {
+		t.Errorf("got %q", p.got)
+	}
+}
