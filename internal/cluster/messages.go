@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"parley/internal/history"
 	"parley/internal/hub"
 	"parley/proto"
 )
@@ -154,10 +155,7 @@ func (l *link) deliver(e Entry) (backlog int) {
 	r := l.room
 	r.lag = e.Pending
 	r.Stats.Heard.Add(1)
-	if e.Time.After(r.latest) { // times never fall, and NATS has several clocks
-		r.latest = e.Time
-	}
-	at := proto.Stamp{ID: idOf(r.base, e.Sequence), Time: r.latest.UTC().Format(proto.TimeLayout)}
+	at := proto.Stamp{ID: idOf(r.base, e.Sequence), Time: r.timeOf(e)}
 	if e.Sequence > r.delivered.now()+1 { // the log has dropped what our members have missed
 		r.history.Start(at.ID)
 	}
@@ -189,6 +187,19 @@ func (l *link) deliver(e Entry) (backlog int) {
 		return 0
 	}
 	return len(e.Value)
+}
+
+// timeOf returns the time of the next entry. NATS has several clocks, but times fall only if one
+// of them was wrong.
+func (r *Room) timeOf(e Entry) string {
+	if r.latest.Sub(e.Time) > history.MaxAhead {
+		r.opts.Log.Warn("the stream is from the future: a clock of NATS was or is wrong; later messages get their own time",
+			"sequence", e.Sequence, "newest", r.latest)
+		r.latest = e.Time
+	} else if e.Time.After(r.latest) {
+		r.latest = e.Time
+	}
+	return r.latest.UTC().Format(proto.TimeLayout)
 }
 
 // measure reads the extent of the log of messages, and decides where our members continue.

@@ -121,3 +121,42 @@ func TestBacklogStaysInNATS(t *testing.T) {
 		t.Errorf("NATS has sent %d bytes", after.OutBytes-before.OutBytes)
 	}
 }
+
+// timeWarp gives the first entry of the log of messages a time in 2040.
+type timeWarp struct{ cluster.NATS }
+
+func (w timeWarp) Follow(ctx context.Context, from cluster.Log, sequence uint64) (<-chan cluster.Entry, error) {
+	entries, err := w.NATS.Follow(ctx, from, sequence)
+	if err != nil || from != cluster.Messages {
+		return entries, err
+	}
+	warped := make(chan cluster.Entry, 10)
+	go func() {
+		defer close(warped)
+		for e := range entries {
+			if e.Sequence == 1 {
+				e.Time = time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC)
+			}
+			warped <- e
+		}
+	}()
+	return warped, nil
+}
+
+// If the clock of NATS was once far ahead, later messages still get their own times.
+//
+// Rules: X-2
+func TestStreamFromTheFuture(t *testing.T) {
+	opts := cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return timeWarp{conn}, err
+	}
+	r := open(t, nil, opts)
+	a := join(t, r)
+	a.says("first")
+	a.says("second")
+	if page := history(t, r, proto.Page{N: 2}); strings.Count(page, " 2040-") != 1 {
+		t.Errorf("got %q", page)
+	}
+}

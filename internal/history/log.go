@@ -138,10 +138,10 @@ func (l *Log) open() (err error) {
 const (
 	// spareIDs is how many IDs a start needs: more than anybody can use.
 	spareIDs = 1 << 40
-	// maxAhead is the maximum lead of the file's newest time over the clock. Within it,
+	// MaxAhead is the maximum lead of the file's newest time over the clock. Within it,
 	// new messages get that time, so that times never fall. Beyond it, one of the
 	// clocks was wrong.
-	maxAhead = time.Hour
+	MaxAhead = time.Hour
 )
 
 // load reads what the file has.
@@ -162,7 +162,7 @@ func (l *Log) load() error {
 		return fmt.Errorf("it is damaged: its newest ID is %d, and none above %d may be given", newest, int64(proto.MaxID))
 	}
 	l.given = max(l.given, newest)
-	if ahead := at - l.now().UnixMilli(); ahead <= maxAhead.Milliseconds() {
+	if ahead := at - l.now().UnixMilli(); ahead <= MaxAhead.Milliseconds() {
 		l.clock.last = at
 	} else {
 		l.log.Warn("the history file is from the future: this clock was or is wrong; new messages get its time",
