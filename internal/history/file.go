@@ -163,7 +163,12 @@ func (f *file) change(statements string, args ...any) error {
 // transact changes the file, wholly or not at all. It waits while another program has
 // locked the file.
 func (f *file) transact(do func(*sql.Tx) error) error {
-	for until := time.Now().Add(lockTime); ; time.Sleep(retryTime) {
+	return f.transactUntil(time.Now().Add(lockTime), do)
+}
+
+// transactUntil is transact with a deadline for that wait. It tries at least once.
+func (f *file) transactUntil(until time.Time, do func(*sql.Tx) error) error {
+	for ; ; time.Sleep(retryTime) {
 		err := f.awaitDisk(answerTime)
 		if err == nil {
 			err = f.try(do)

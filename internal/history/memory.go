@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"parley/proto"
 )
@@ -18,6 +19,7 @@ type batch struct {
 	at    int64 // ms since 1970
 	time  string
 	place place
+	since time.Time // when it was queued
 }
 
 // place is where a batch is, apart from memory.

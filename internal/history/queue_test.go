@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 	"weak"
 
@@ -126,4 +127,28 @@ func TestRefusedMessagesAreNotHeld(t *testing.T) {
 	if runtime.GC(); held.Value() != nil {
 		t.Error("the long message is still in memory")
 	}
+}
+
+// Each message waits 30 s for a locked file, however many wait before it. A sender with stamps
+// gets nothing else meanwhile.
+//
+// Rules: X-4
+func TestMessagesWaitForALockedFileTogether(t *testing.T) {
+	file := newFile(t)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		unlock := lockFile(t, file)
+		var receipts []*history.Receipt
+		for _, pause := range []time.Duration{time.Second, 9 * time.Second, 22 * time.Second} {
+			_, r := m.h.Store([]byte("msg bob hi\n"), 1)
+			receipts = append(receipts, r)
+			time.Sleep(pause) //nolint:forbidigo // in a synctest bubble
+		}
+		if d := m.h.Disk(); d.Refused != 2 || d.Waiting != 1 {
+			t.Errorf("after 32, 31 and 22 s: %+v", d)
+		}
+		if unlock(); !receipts[2].Stored() {
+			t.Error("the last one is not stored")
+		}
+	})
 }

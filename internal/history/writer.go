@@ -14,6 +14,8 @@ const (
 	// maxGroup bounds a group, in bytes. batchCost is what a batch takes besides its lines.
 	maxGroup  = 64 << 10
 	batchCost = 128
+	// groupSpan bounds a group in time, because its messages give up on a locked file together.
+	groupSpan = time.Second
 	// maxWaiting bounds the queue in messages. Short ones take SQLite longer than their size
 	// suggests, and a sender with stamps waits for all messages before its own.
 	maxWaiting = 20_000
@@ -34,7 +36,7 @@ func (l *Log) enqueue(b *batch) {
 		l.note(errSlow)
 		return
 	}
-	b.place = queued
+	b.place, b.since = queued, time.Now()
 	l.disk.Waiting += b.n
 	l.queue = append(l.queue, b)
 	l.queued += b.cost()
@@ -85,12 +87,16 @@ func (l *Log) retry() {
 
 const lostUpTo = "UPDATE state SET newest = max(newest, ?1), lost = max(lost, ?1)"
 
-// storeGap records in the file up to where messages are missing.
+// storeGap records in the file up to where messages are missing. It does not wait for a
+// locked file, because queued messages would wait longer.
 func (l *Log) storeGap() error {
 	l.mu.Lock()
 	unkept := l.unkept
 	l.mu.Unlock()
-	return l.file.change(lostUpTo, unkept)
+	return l.file.transactUntil(time.Now(), func(tx *sql.Tx) error {
+		_, err := tx.Exec(lostUpTo, unkept)
+		return err
+	})
 }
 
 // commit stores all that is queued, a group at a time.
@@ -107,7 +113,7 @@ func (l *Log) commit() {
 func groupsOf(batches []*batch) (groups [][]*batch) {
 	for len(batches) > 0 {
 		n, size := 0, 0
-		for ; n < len(batches) && size < maxGroup; n++ {
+		for ; n < len(batches) && size < maxGroup && batches[n].since.Sub(batches[0].since) < groupSpan; n++ {
 			size += batches[n].cost()
 		}
 		groups, batches = append(groups, batches[:n]), batches[n:]
@@ -128,7 +134,7 @@ func (l *Log) store(group []*batch) {
 		err = errors.New("the server stopped before the disk had taken them")
 	}
 	if err == nil {
-		err = l.file.transact(func(tx *sql.Tx) error {
+		err = l.file.transactUntil(group[0].since.Add(lockTime), func(tx *sql.Tx) error {
 			if err := insert(context.Background(), tx, group); err != nil {
 				return err
 			}
@@ -222,7 +228,6 @@ func (l *Log) Close(ctx context.Context) {
 	l.running.Wait()
 	if l.unkept > 0 && !l.isDamaged() {
 		// If this fails, the log has already said that messages are not stored.
-		l.file.hurry.Store(true)
 		_ = l.storeGap()
 	}
 	if err == nil { // else the next start does what is left
