@@ -244,3 +244,31 @@ func arrived(t *testing.T, c *client) {
 	}
 	t.Error("it has not arrived")
 }
+
+// Many clients ask for long answers at once. The limit on memory is a posted function, which must
+// run before all of them are made.
+//
+// Rules: P-74
+func TestManyAskForMuch(t *testing.T) {
+	h := open(t, "polled")
+	var all []*client
+	for range 20 {
+		all = append(all, h.dial(t))
+	}
+	asked, before := 0, make(chan int, 1)
+	h.loop.Do(func() {
+		h.hub.Enter(h.last, strings.Repeat("n", 300_000))
+		h.asked = func() {
+			if asked++; asked == 1 {
+				h.loop.Post(func() { before <- asked })
+			}
+		}
+		for _, p := range all {
+			p.send("users\n")
+			arrived(t, p)
+		}
+	})
+	if n := <-before; n > 4 {
+		t.Errorf("%d answers of 300 KB came first", n)
+	}
+}

@@ -56,6 +56,9 @@ const (
 	// lineWeight is added to the length of each line, because recipients get it with a
 	// name, and some also with a stamp.
 	lineWeight = 40
+	// roundSize is how many bytes of answers end the reading of a round. A short line can ask for
+	// a long answer, and only the next round enforces the limit on memory (P-74).
+	roundSize = 1 << 20
 	// gather is the maximum number of pieces in one system call.
 	gather = 1024
 	// sweepStep is the number of outboxes written in a round. Looking for input this
@@ -229,15 +232,17 @@ func (l *Loop) readAll() {
 	ready := l.ready
 	l.ready = nil
 	most := max(readSize/max(len(ready), 1), guestRead)
+	answers := 0
 	for i, c := range ready {
-		if l.heard >= sweepSize {
+		if l.heard >= sweepSize || answers >= roundSize {
 			l.ready = append(ready[i:], l.ready...)
 			return
 		}
 		l.turns++
 		c.queued = false
-		if c.read(most) {
+		if before := c.peer.Queued(); c.read(most) {
 			l.spoke = append(l.spoke, c)
+			answers += c.peer.Queued() - before
 		}
 	}
 	if l.ready == nil {
