@@ -35,6 +35,9 @@ func (q *fifo[T]) push(v T) {
 	q.items = append(q.items, v)
 }
 
+// room returns up to how many items push never needs a larger slice.
+func (q *fifo[T]) room() int { return cap(q.items) / 2 }
+
 // pop removes the oldest item.
 func (q *fifo[T]) pop() {
 	var zero T

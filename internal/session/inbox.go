@@ -18,20 +18,30 @@ type inbox struct {
 // size returns the memory that the inbox holds, in bytes.
 func (b *inbox) size() int { return b.held + b.lines.size() }
 
-// add stores lines and returns how many others it has dropped for them.
-func (b *inbox) add(lines []hub.Line) (dropped int) {
+// fewLines is how many messages an inbox has room for even if it may not grow.
+const fewLines = 10
+
+// add stores lines and returns how many others it has dropped for them. Unless mayGrow is set, it
+// drops as many as it must to stay within its slice.
+func (b *inbox) add(lines []hub.Line, mayGrow bool) (dropped int) {
+	most := b.maxLines
+	if !mayGrow {
+		most = min(most, max(b.lines.room(), fewLines))
+	}
 	// Lines that would be dropped at once need not be added.
-	if dropped = len(lines) - b.maxLines; dropped > 0 {
+	if dropped = len(lines) - most; dropped > 0 {
 		lines = lines[dropped:]
 	}
 	dropped = max(dropped, 0)
 	for _, line := range lines {
+		for ; b.lines.len() >= most; dropped++ {
+			b.drop()
+		}
 		b.lines.push(line)
 		b.held += cap(line.Bytes)
 		b.bytes += len(line.Bytes)
-		for b.lines.len() > b.maxLines || b.bytes > b.maxBytes {
+		for ; b.bytes > b.maxBytes; dropped++ {
 			b.drop()
-			dropped++
 		}
 	}
 	return dropped

@@ -41,6 +41,10 @@ func (m *Memory) Held() int { return m.held }
 // Limit returns the limit in bytes.
 func (m *Memory) Limit() int { return m.limit }
 
+// overrun reports whether twice the limit is held. [Memory.Relieve] comes only after a round of the
+// driver, which can bring a thousand messages to every inbox.
+func (m *Memory) overrun() bool { return m != nil && m.held/2 > m.limit }
+
 // add counts n more bytes.
 func (m *Memory) add(n int) {
 	if m == nil {

@@ -91,28 +91,28 @@ func take(b *inbox) []hub.Line {
 func TestInboxKeepsTheNewest(t *testing.T) {
 	b := inbox{maxLines: 3, maxBytes: 10}
 	for _, line := range []string{"1\n", "2\n", "3\n", "4\n"} {
-		b.add(linesOf(line))
+		b.add(linesOf(line), true)
 	}
 	if got := text(take(&b)); got != "[2\n 3\n 4\n]" {
 		t.Errorf("three lines: %q", got)
 	}
 	for _, line := range []string{"1\n", "22222\n", "333\n"} {
-		b.add(linesOf(line))
+		b.add(linesOf(line), true)
 	}
 	if got := text(take(&b)); got != "[22222\n 333\n]" {
 		t.Errorf("ten bytes: %q", got)
 	}
 	block := linesOf("1\n", "2\n", "3\n", "4\n", "5\n")
-	if dropped := b.add(block); dropped != 2 {
+	if dropped := b.add(block, true); dropped != 2 {
 		t.Errorf("five lines at once: %d dropped, want 2", dropped)
 	}
-	if dropped := b.add(block); dropped != 5 {
+	if dropped := b.add(block, true); dropped != 5 {
 		t.Errorf("and again: %d dropped, want 5", dropped)
 	}
 	if got := text(take(&b)); got != "[3\n 4\n 5\n]" {
 		t.Errorf("five lines at once: %q", got)
 	}
-	if dropped := b.add(linesOf("much too long\n")); dropped != 1 || b.lines.len() != 0 || b.bytes != 0 {
+	if dropped := b.add(linesOf("much too long\n"), true); dropped != 1 || b.lines.len() != 0 || b.bytes != 0 {
 		t.Errorf("a line that is too long alone: %q, %d bytes", text(b.lines.all()), b.bytes)
 	}
 }
@@ -123,7 +123,7 @@ func TestInboxKeepsTheNewest(t *testing.T) {
 func TestTrimInbox(t *testing.T) {
 	b := inbox{maxLines: 1000, maxBytes: 1 << 20}
 	for range 100 {
-		b.add(linesOf("1234567\n"))
+		b.add(linesOf("1234567\n"), true)
 	}
 	each := 8 + int(unsafe.Sizeof(hub.Line{}))
 	if b.size() < 100*each {

@@ -76,7 +76,7 @@ func (s *Session) Deliver(now time.Time, b *hub.Block) {
 		if s.inbox == nil {
 			s.inbox = &inbox{maxLines: s.opts.InboxLimit, maxBytes: s.opts.InboxBytes}
 		}
-		if dropped := s.inbox.add(b.Lines()); dropped > 0 {
+		if dropped := s.inbox.add(b.Lines(), !s.limits.Memory.overrun()); dropped > 0 {
 			s.stats.InboxDrops.Add(uint64(dropped))
 		}
 		s.aside = s.inbox.size()
