@@ -52,12 +52,15 @@ type remote struct {
 type dialer struct{ ctx context.Context } //nolint:containedctx // the library's interface has none
 
 // Dial tries the addresses of a host in random order.
-func (d dialer) Dial(network, address string) (conn net.Conn, err error) {
+func (d dialer) Dial(network, address string) (net.Conn, error) {
 	host, port, _ := net.SplitHostPort(address) // the lookup refuses an empty host
 	ips, err := net.DefaultResolver.LookupIPAddr(d.ctx, host)
 	for _, i := range rand.Perm(len(ips)) {
+		var conn net.Conn
 		conn, err = (&net.Dialer{Timeout: attempt}).DialContext(d.ctx, network, net.JoinHostPort(ips[i].String(), port))
 		if err == nil {
+			// The library's Close waits behind all writes, so this limits the time to return the lease.
+			context.AfterFunc(d.ctx, func() { time.AfterFunc(farewell, func() { _ = conn.Close() }) })
 			return impatient{conn}, nil
 		}
 	}

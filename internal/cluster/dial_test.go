@@ -55,3 +55,17 @@ func TestNameServerDoesNotAnswer(t *testing.T) {
 		t.Errorf("it has waited for the name server: %v", err)
 	}
 }
+
+// TestConnectionEndsWithItsLink never closes the connection in order. Over a slow network, that
+// would wait until all earlier requests are written.
+//
+// Rules: P-73
+func TestConnectionEndsWithItsLink(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	conn, err := cluster.Dial(ctx, &cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1}, 1)
+	if stop(); err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	eventually(t, "the connection has ended", func() bool { return !conn.Connected() })
+}
