@@ -63,8 +63,9 @@ func (s *Server) logForeign(header, value, allow string) {
 // browser is a session over WebSocket; its close frame gives the reason for the end.
 type browser struct {
 	loop.Peer
-	nc  net.Conn
-	end func(web.Ending)
+	server *Server
+	nc     net.Conn
+	end    func(web.Ending)
 }
 
 // endings maps the reason of a session's end to its close frame (P-91).
@@ -78,7 +79,7 @@ var endings = map[session.Reason]web.Ending{
 func (b browser) Closing() {
 	reason := b.Peer.(interface{ Reason() session.Reason }).Reason()
 	b.end(endings[reason])
-	if reason == session.Stopping && b.Dropped() {
+	if b.Dropped() && b.server.accepting.Err() != nil {
 		_ = visitorOf(b.nc).Close() // its time is over, and nobody waits for it (P-73)
 	}
 	b.Peer.Closing()
@@ -93,5 +94,7 @@ func (svc *service) browse(nc net.Conn, end func(web.Ending)) {
 		visitorOf(nc).leave()
 		s.withTail(visitorOf(nc).Patient, at)
 	}
-	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return browser{s.admit(svc, c, remote, svc.encrypts(nc), at), nc, end} })
+	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer {
+		return browser{s.admit(svc, c, remote, svc.encrypts(nc), at), s, nc, end}
+	})
 }

@@ -152,17 +152,24 @@ func TestSlowBrowser(t *testing.T) {
 //
 // Rules: P-73
 func TestStopWithAStuckBrowser(t *testing.T) {
+	stopWithAStuckBrowser(t, func(*server.Server) {})
+	stopWithAStuckBrowser(t, func(srv *server.Server) { srv.Operate(t.Context(), order(t, "kick", "eve")) })
+}
+
+func stopWithAStuckBrowser(t *testing.T, before func(*server.Server)) {
+	t.Helper()
 	quickest := time.Hour
 	for range 5 {
 		opts := options()
 		opts.Web, opts.SpamRate, opts.OutboxLimit = "127.0.0.1:0", 0, 1<<30
 		srv, addrs := start(t, opts)
 		talker, stuck := join(t, addrs["chat"]), browse(t, addrs["web"])
-		stuck.say("help")
-		stuck.hear(proto.HelpAnswer)
+		stuck.say("login eve")
+		stuck.hear(proto.LoginOK)
 		for range 200 {
 			talker.expect("msg "+strings.Repeat("x", 16_000), "msgok 1")
 		}
+		before(srv)
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		began := time.Now()
