@@ -131,6 +131,9 @@ var formula = regexp.MustCompile(`(^|;)([ "]*[-=+@])`)
 // plainCell returns a text for a CSV file, with an apostrophe before each formula.
 func plainCell(text string) string { return formula.ReplaceAllString(proto.Visible(text), "$1'$2") }
 
+// unfinished is all that the files say until a run has ended. Only then does a class have students.
+const unfinished = "There is no grade: parley grade has not finished."
+
 // WriteCSV writes one row for each student.
 func (c *Class) WriteCSV(w io.Writer) error {
 	head := []string{"name", "points"}
@@ -140,6 +143,9 @@ func (c *Class) WriteCSV(w io.Writer) error {
 		}
 	}
 	rows := [][]string{append(head, "remarks")}
+	if len(c.Students) == 0 {
+		rows = append(rows, []string{"", number(nil), unfinished})
+	}
 	for i := range c.Students {
 		s := &c.Students[i]
 		row := []string{plainCell(s.Name), number(s.Points)}
@@ -153,6 +159,13 @@ func (c *Class) WriteCSV(w io.Writer) error {
 
 // WriteJSON writes all grades as one object.
 func (c *Class) WriteJSON(w io.Writer) error {
+	if len(c.Students) == 0 {
+		return report.WriteObject(w, struct {
+			Version string `json:"version"`
+			Points  *int   `json:"points"`
+			Problem string `json:"problem"`
+		}{Version: c.Version, Problem: unfinished})
+	}
 	return report.WriteObject(w, c)
 }
 
@@ -176,7 +189,7 @@ type (
 // failed.
 func (c *Class) WriteGradescope(w io.Writer) error {
 	if len(c.Students) == 0 {
-		return report.WriteObject(w, gradescope{Output: "There is no grade: parley grade has not finished."})
+		return report.WriteObject(w, gradescope{Output: unfinished})
 	}
 	if len(c.Students) > 1 {
 		return errors.New("--gradescope is for one submission; name it with --only")
