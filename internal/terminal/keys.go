@@ -15,6 +15,7 @@ import (
 const (
 	ctrlC  = "\x03"
 	ctrlU  = "\x15"
+	ctrlW  = "\x17"
 	ctrlZ  = "\x1a"
 	escape = "\x1b"
 

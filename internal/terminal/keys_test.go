@@ -58,6 +58,8 @@ func TestUnmarked(t *testing.T) {
 		"a\nb,c,d,e,,,h,\r":    `a"\rbcde"` + "h\r",
 		"a\r/quit\r,,,,,,\r,b": `a"\r/quit\r"` + "\rb",
 		"a\ré\x7f/b\r\x7f":     `a"\r/b\r"`,
+		"a\rb\rc d\x15/e\r":    `a"\rb\r/e\r"`,
+		"a\rb c \x17d\r\x17":   `a"\rb d\r"`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			in, keyboard := io.Pipe()

@@ -49,13 +49,10 @@ func (u unmarked) next() (string, error) {
 		if next, _ := u.in.Peek(1); len(paste) == 0 && !isText(string(next)) {
 			break
 		}
-		switch key, _ := u.key(); { // arrives has excluded an error
-		case isText(key):
+		if key, _ := u.key(); isText(key) { // arrives has excluded an error
 			paste = append(paste, strings.ReplaceAll(key, "\n", "\r")...)
-		case key == "\x7f", key == "\b": // Backspace of a user who has typed ahead
-			if r, size := utf8.DecodeLastRune(paste); r != '\r' {
-				paste = paste[:len(paste)-size]
-			}
+		} else {
+			paste = erase(paste, key)
 		}
 		if time.Since(last) < PasteGap && len(bytes.TrimSpace(paste)) > 0 {
 			end = time.Now().Add(PasteStall)
@@ -65,6 +62,22 @@ func (u unmarked) next() (string, error) {
 		return u.hold("\r" + string(paste)), nil
 	}
 	return enter, nil
+}
+
+// erase applies a key that deletes within the last line. A user who has typed ahead would
+// otherwise send what they have deleted.
+func erase(text []byte, key string) []byte {
+	switch key {
+	case "\x7f", "\b":
+		if r, size := utf8.DecodeLastRune(text); r != '\r' {
+			return text[:len(text)-size]
+		}
+	case ctrlW:
+		return text[:bytes.LastIndexAny(bytes.TrimRight(text, " "), " \r")+1]
+	case ctrlU:
+		return text[:bytes.LastIndexByte(text, '\r')+1]
+	}
+	return text
 }
 
 func (u unmarked) arrives(within time.Duration) bool {
