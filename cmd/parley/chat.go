@@ -80,7 +80,7 @@ func (f *chatFlags) run(ctx context.Context, w world, name, address string) (err
 			Background: map[string]color.Color{"dark": color.Black, "light": color.White}[f.theme.value],
 		})
 	}
-	lines := plain.Options{Options: opts, In: w.in, Out: w.out, Script: keyboard == nil}
+	lines := plain.Options{Options: opts, In: w.in, Out: w.out, Discard: discardTyped(w.in), Script: keyboard == nil}
 	if display != nil {
 		lines.Bell = cmp.Or(opts.Bell, chat.BellPrivate)
 	}

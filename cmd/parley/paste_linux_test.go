@@ -102,12 +102,28 @@ func TestChatPlainPublishesNoTypedCommand(t *testing.T) {
 	hears(t, bot, client.Message{Text: "secret", Private: true})
 }
 
+func TestChatPlainPublishesNoPrivatePaste(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address, "--plain")
+	c.shows(`\n>`)
+	c.press("/mgs bot one\rtwo\r")
+	c.shows(`one\[paste 1`)
+	c.press("\r")
+	c.shows(`(?s)no /mgs.*> /mgs bot one\[paste \d: 2 lines\]`)
+	c.press("\x01\x04\x04\x04\x04/msg\r") // Ctrl+A and Ctrl+D
+	hears(t, bot, client.Message{Text: "one", Private: true})
+	c.shows(`> two`)
+	c.press("\r")
+	hears(t, bot, client.Message{Text: "two", Private: true})
+}
+
 func TestChatRefusesPasteWithoutEditor(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)
 	bot, c := joinBot(t, address), newConsole(t, "TERM=dumb", "chat", address)
 	c.shows("Connected")
-	c.press("one\r/quit\r")
+	c.press("one\r/quit\rincomplete")
 	c.shows("2 lines arrived at once")
 	c.press("typed\r")
 	hears(t, bot, client.Message{Text: "typed"})

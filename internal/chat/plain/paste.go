@@ -64,10 +64,23 @@ func (d *display) submit(line string) error {
 	if text == line {
 		return d.Enter(line)
 	}
-	text, rest := chat.CutCommand(text)
-	if rest != "" {
-		d.editor.SetDefault(d.pastes.show(rest))
+	first, rest := chat.CutCommand(text)
+	err := d.submitPasted(line, first)
+	switch command, args := chat.Split(strings.TrimSpace(first)); {
+	case rest == "":
+		return err
+	case err != nil: // after "/mgs bob", the rest alone would go to everyone
+		rest = text
+	case command == "/msg" && chat.IsCommand(line): // the rest may be for the same person
+		name, _ := chat.Split(args)
+		err = d.Enter("/msg " + name)
 	}
+	d.editor.SetDefault(d.pastes.show(rest))
+	return err
+}
+
+// submitPasted runs or sends a text, which the editor has shown as line.
+func (d *display) submitPasted(line, text string) error {
 	switch {
 	case chat.IsCommand(line): // after "/msg bob ", no line may go to everyone
 		return d.Enter(terminal.OneLine(terminal.Lines(text)))
@@ -104,6 +117,9 @@ func (d *display) withoutPastes(ctx context.Context, next func() (string, error)
 			more := discardBurst(lines)
 			if more == 0 {
 				return line, nil
+			}
+			if d.opts.Discard != nil {
+				d.opts.Discard() // a last line without a line break would begin the next message
 			}
 			d.call(ctx, func() {
 				d.println(fmt.Sprintf("! not sent: %d lines arrived at once; enter one at a time, or use parley send", 1+more))

@@ -37,6 +37,9 @@ type Options struct {
 	// gets a prompt and a line editor. Otherwise Run writes no ESC at all.
 	Terminal *os.File
 
+	// Discard, if not nil, discards the incomplete line of a terminal without the editor.
+	Discard func()
+
 	// Script means that nobody types. Each line then waits for the answer to the previous
 	// one, and Run fails if the first connection or its login fails. It also fails if a
 	// reconnect does, once a line has waited for Uplink.Timeout.
