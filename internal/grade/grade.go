@@ -255,6 +255,9 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &done) == nil && done.Key == key {
 		return done.Outcome, nil
 	}
+	for _, folder := range []string{o.Results, filepath.Dir(job.Work)} { // their pages show the old grade
+		_ = os.Remove(filepath.Join(folder, index)) // it need not exist
+	}
 	if err := prepare(job.Work); err != nil {
 		return outcome, err
 	}

@@ -256,6 +256,21 @@ func TestOnlyKeepsMaximum(t *testing.T) {
 	}
 }
 
+// The page of the class must not show a grade that a later run has replaced.
+func TestNoOldPage(t *testing.T) {
+	opts, _ := options(t)
+	for _, status := range []conform.Status{conform.Passed, conform.Failed} {
+		submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", report(status, ""))
+		if _, err := grade.Run(t.Context(), opts); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(opts.Results, "index.html")); (err == nil) != (opts.Only == nil) {
+			t.Errorf("only %v: the page of the class: %v", opts.Only, err)
+		}
+		opts.Only = []string{"alice"}
+	}
+}
+
 func TestCSVHasOnlyText(t *testing.T) {
 	for name, want := range map[string]string{
 		"a\x1b[2J\n\u202e": `a\x1b[2J\n\u202e`,
