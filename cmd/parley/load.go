@@ -101,7 +101,7 @@ func (f *loadFlags) run(cmd *cobra.Command, w world) error {
 		fmt.Fprintf(w.err, "parley: note: %s\n", warning)
 	}
 	f.opts.Progress, f.opts.Plain = w.err, w.terminal(w.err) == nil
-	if err := f.forms.begin(new(load.Report)); err != nil {
+	if err := f.forms.begin(&load.Report{Findings: []string{"There is no result: parley load has not finished."}}); err != nil {
 		return err
 	}
 	rep, err := load.Run(cmd.Context(), f.opts)
