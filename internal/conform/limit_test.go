@@ -88,7 +88,7 @@ func TestWaiting(t *testing.T) {
 				return here, there.Close()
 			},
 		}
-		runWith(t.Context(), t, opts, check("slow", func(t *conform.ServerT) { t.Pause(2500 * time.Millisecond) }))
+		runWith(t.Context(), t, opts, check("slow", func(t *conform.ServerT) { t.Pause(2500*time.Millisecond - 200) }))
 		if want := "slow 2.5s to pass, slow 2.5s to pass"; strings.Join(waits, ", ") != want {
 			t.Errorf("waits are %q", waits)
 		}

@@ -73,7 +73,7 @@ func (t *T) within(d time.Duration) (context.Context, context.CancelFunc) {
 
 // Pause waits for d, for example between the parts of a line.
 func (t *T) Pause(d time.Duration) {
-	t.waitsFor("%v to pass", d)
+	t.waitsFor("%v to pass", d.Round(time.Millisecond))
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
