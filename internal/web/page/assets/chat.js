@@ -42,6 +42,8 @@ const maxSizeWhileReading = 60_000_000;
 const maxPrivate = 12_000_000;
 const perMessage = 600;
 const perConversation = 6000;
+/** Smaller conversations count as equal, so a flood of tiny ones cannot keep a new one out. */
+const smallPrivate = 30_000;
 
 export class Conversation {
   /** @type {Message[]} */
@@ -282,7 +284,7 @@ export class Chat {
   }
 
   /**
-   * If the private conversations exceed their limit, the largest one loses its older half.
+   * If the private conversations exceed their limit, the oldest of the largest loses its older half.
    * Strangers can start any number of them, so a conversation in which we have written
    * counts as a hundred times smaller.
    */
@@ -293,13 +295,15 @@ export class Chat {
       if (c.name === room) continue;
       total += c.size;
       const ours = c.name === this.current || c.messages.some((m) => m.mine);
-      const size = ours ? c.size / 100 : c.size;
+      const size = Math.max(c.size, smallPrivate) / (ours ? 100 : 1);
       if (size > largest.size) largest = { c, size };
     }
     if (total <= maxPrivate) return;
     const { c } = largest;
+    const before = c.size;
     this.#truncate(c, c.messages.length >> 1);
     if (c.messages.length === 0 && c.name !== this.current) this.conversations.delete(c.name);
+    if (c.size < before) this.#limitPrivate();
   }
 
   /**

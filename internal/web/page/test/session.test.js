@@ -350,6 +350,8 @@ test("private conversations are limited, and those with our messages stay", asyn
   assert.ok(chat.conversations.size > 1000 && chat.conversations.size < 2000 && size() < most);
   assert.deepEqual([texts("bob"), texts("eve2499")], [["hi", "hi"], ["hi"]]);
   const long = "long ".repeat(3000);
+  await socket.receive("privmsg carol hello", `privmsg carol ${long}`);
+  assert.ok(texts("carol").length === 2 && size() <= 12_010_000, "a new conversation replaces old ones");
   for (const name of ["eve", "bob"]) {
     for (let i = 0; i < 1000; i += 100) await socket.receive(...Array.from({ length: 100 }, () => `privmsg ${name} ${long}`));
     assert.ok(size() < most);
