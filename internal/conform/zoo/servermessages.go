@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 )
 
 // msg publishes a message to all other members (P-50).
@@ -110,18 +109,14 @@ func (c *chat) clean(text string) string {
 			return r
 		}, text)
 	}
-	var clean strings.Builder
-	for len(text) > 0 {
-		r, size := utf8.DecodeRuneInString(text)
+	return strings.Map(func(r rune) rune {
 		separator := r == '\u2028' || r == '\u2029'
 		allowed := r == '\t' || r == '\f' && c.has("forwards-form-feeds")
 		if r < ' ' && !allowed || 0x7f <= r && r < 0xa0 || separator && !c.has("forwards-line-separators") {
-			r = '?'
+			return '?'
 		}
-		clean.WriteRune(r) // an invalid byte was decoded as U+FFFD
-		text = text[size:]
-	}
-	return clean.String()
+		return r // Map writes U+FFFD for an invalid byte
+	}, text)
 }
 
 // publish delivers a line to all members except one, and returns their number.
