@@ -93,19 +93,27 @@ const functions = {
   },
 };
 
+/** Returns the milliseconds of CPU time that the process needs for a call. @param {() => void} call */
+function cost(call) {
+  const before = process.cpuUsage();
+  call();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000;
+}
+
 for (const [name, work] of Object.entries(functions)) {
   test(`${name} handles any text quickly`, () => {
-    work("warm up");
     for (const text of texts()) {
-      const before = process.cpuUsage();
       const describe = () => `${text.length} characters, ${JSON.stringify(text.slice(0, 60))}…${JSON.stringify(text.slice(-20))}`;
+      let took = Number.POSITIVE_INFINITY;
       try {
-        work(text);
+        // One call may pay for the compiler or the garbage collector. A slow function is slow each time.
+        for (let tries = 0; tries < 10 && took >= limit; tries++) {
+          took = cost(() => work(text));
+        }
       } catch (error) {
         assert.fail(`${describe()}: ${error instanceof Error ? error.message.slice(0, 300) : error}`);
       }
-      const { user, system } = process.cpuUsage(before);
-      const took = (user + system) / 1000;
       assert.ok(took < limit, `${describe()}: ${took} ms`);
     }
   });
