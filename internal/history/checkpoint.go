@@ -24,6 +24,19 @@ func checkpoint(db *sql.DB, mode string) error {
 	return err
 }
 
+// checkLog returns an error if somebody has emptied the log before all of it was copied. A commit
+// would write behind a hole, and might copy that hole into the file at once. The caller has locked
+// the file, so SQLite does not empty the log meanwhile.
+func (f *file) checkLog() (err error) {
+	if log, _ := f.log.Stat(); log != nil && log.Size() == 0 {
+		err = checkpoint(f.read, "NOOP") // only counts pages
+	}
+	if errors.Is(err, errLogInUse) || hasCode(err, ioError) {
+		return errDamaged
+	}
+	return err
+}
+
 // copyLog copies the log without locking the file.
 func (f *file) copyLog() error {
 	if err := f.awaitDisk(answerTime); err != nil {

@@ -217,7 +217,10 @@ func (f *file) try(do func(*sql.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	if err := do(tx); err != nil {
+	if err = do(tx); err == nil {
+		err = f.checkLog()
+	}
+	if err != nil {
 		_ = tx.Rollback() // on a full disk SQLite has done it
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -227,38 +226,6 @@ func TestSuspicionDiscardsNoMessage(t *testing.T) {
 	m.h.Close(t.Context())
 	if got := exported(t, file); len(got) != 2 {
 		t.Errorf("the file has %v", got)
-	}
-}
-
-// Somebody empties SQLite's log of changes to get disk space. SQLite goes on writing behind a
-// hole, and would copy that hole into the file.
-//
-// Rules: X-4
-func TestLogEmptiedWhileRunning(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("elsewhere the file must not be opened for a look")
-	}
-	file := stored(t, "one")
-	m := open(t, history.Options{File: file})
-	reader, err := sql.Open("sqlite", file)
-	must(t, err)
-	defer reader.Close()
-	reader.SetMaxOpenConns(1)
-	_, err = reader.Exec("BEGIN; SELECT count(*) FROM message") // so the log stays needed
-	must(t, err)
-	m.say("two").Stored()
-	must(t, os.Truncate(file+"-wal", 0))
-	if m.say("lost").Stored() || m.h.Disk().Err == nil {
-		t.Error("stored in a log without a beginning")
-	}
-	must(t, reader.Close())
-	m.h.Close(t.Context())
-	if got := exported(t, file); len(got) != 1 {
-		t.Errorf("the file has %v", got)
-	}
-	must(t, os.WriteFile(file+"-wal", make([]byte, 8192), 0o600)) // what a kill would leave
-	if !open(t, history.Options{File: file}).say("again").Stored() {
-		t.Error("not stored after a restart")
 	}
 }
 

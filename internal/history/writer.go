@@ -146,7 +146,7 @@ func (l *Log) store(group []*batch) {
 	if err == nil {
 		err = l.file.sync()
 	}
-	if err == nil && l.isDamaged() { // an emptied log shows only after a commit
+	if err == nil && l.isDamaged() { // an emptied log may show only after a commit
 		err = errDamaged
 	}
 	l.settle(group, erasures, err)

@@ -1,0 +1,56 @@
+package history_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"parley/internal/history"
+)
+
+// Somebody empties SQLite's log of changes to get disk space. SQLite would go on writing behind a
+// hole, and a commit that fills the log would copy that hole into the file.
+//
+// Rules: X-4
+func TestLogEmptiedBeforeItIsCopied(t *testing.T) {
+	file := stored(t, "one")
+	synctest.Test(t, func(t *testing.T) { // time stands still, so only a commit copies the log
+		m := open(t, history.Options{File: file})
+		m.say(strings.Repeat(".", 10_000)).Stored()
+		m.h.Pragma("wal_autocheckpoint = 1")
+		must(t, os.Truncate(file+"-wal", 0))
+		if m.say("lost").Stored() || m.h.Disk().Err == nil {
+			t.Error("stored in a log without a beginning")
+		}
+	})
+	if got := exported(t, file); len(got) != 1 {
+		t.Errorf("the file has %v", got)
+	}
+}
+
+// If all of the log is copied, the file loses nothing. But while somebody reads, SQLite still
+// writes behind a hole, and would ignore those changes after a crash.
+//
+// Rules: X-4
+func TestLogEmptiedAfterItIsCopied(t *testing.T) {
+	file := stored(t, "one")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		m.say("two").Stored()
+		synctest.Wait() // the index has its settings
+		defer holdSnapshot(t, file)()
+		m.h.Pragma("wal_checkpoint")
+		must(t, os.Truncate(file+"-wal", 0))
+		if m.say("lost").Stored() || m.h.Disk().Err == nil {
+			t.Error("stored in a log without a beginning")
+		}
+	})
+	if got := exported(t, file); len(got) != 2 {
+		t.Errorf("the file has %v", got)
+	}
+	must(t, os.WriteFile(file+"-wal", make([]byte, 8192), 0o600)) // what a kill would leave
+	if !open(t, history.Options{File: file}).say("again").Stored() {
+		t.Error("not stored after a restart")
+	}
+}
