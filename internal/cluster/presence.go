@@ -20,7 +20,8 @@ type presence struct {
 	leases map[identity]uint64                // of living nodes: the sequence of the newest entry about each
 	conns  map[identity]map[uint64][]*holding // the names of each connection; the last one counts
 	names  map[string]*holding
-	users  []byte // the answer to users; nil when out of date
+	order  []*holding // the name that counts for each connection, sorted by byPlace
+	users  []byte     // the answer to users; nil when out of date
 }
 
 // holding is a name and the connection that has it.
@@ -70,7 +71,9 @@ func (p *presence) name(e Entry) (had, has *holding) {
 	if had = p.names[e.Key]; had != nil {
 		delete(p.names, e.Key)
 		conns := p.conns[had.identity]
+		before := last(conns[had.Conn])
 		conns[had.Conn] = slices.DeleteFunc(conns[had.Conn], func(h *holding) bool { return h == had })
+		p.reorder(before, last(conns[had.Conn]))
 		if len(conns[had.Conn]) == 0 {
 			delete(conns, had.Conn)
 		}
@@ -88,8 +91,35 @@ func (p *presence) name(e Entry) (had, has *holding) {
 	if p.conns[h.identity] == nil {
 		p.conns[h.identity] = make(map[uint64][]*holding)
 	}
-	p.conns[h.identity][h.Conn] = append(p.conns[h.identity][h.Conn], has)
+	conns := p.conns[h.identity]
+	p.reorder(last(conns[h.Conn]), has)
+	conns[h.Conn] = append(conns[h.Conn], has)
 	return had, has
+}
+
+// last returns the name of a connection that counts, or nil.
+func last(names []*holding) *holding {
+	if len(names) == 0 {
+		return nil
+	}
+	return names[len(names)-1]
+}
+
+// reorder replaces the name that counts for a connection. Either may be nil. Sorting 10,000 names
+// for each answer would stop the loop for 10 ms.
+func (p *presence) reorder(before, now *holding) {
+	if before != nil {
+		i, _ := slices.BinarySearchFunc(p.order, before, byPlace)
+		if now != nil && now.Place == before.Place {
+			p.order[i] = now
+			return
+		}
+		p.order = slices.Delete(p.order, i, i+1)
+	}
+	if now != nil {
+		i, _ := slices.BinarySearchFunc(p.order, now, byPlace)
+		p.order = slices.Insert(p.order, i, now)
+	}
 }
 
 // find returns the living holder of a name. known is false if the holder has a newer name.
@@ -98,8 +128,7 @@ func (p *presence) find(name string) (h *holding, known bool) {
 	if h == nil || !p.alive(h.identity) {
 		return nil, false
 	}
-	conn := p.conns[h.identity][h.Conn]
-	return h, conn[len(conn)-1] == h
+	return h, last(p.conns[h.identity][h.Conn]) == h
 }
 
 // has reports whether a name has a living holder.
@@ -124,16 +153,11 @@ func (p *presence) answer() []byte {
 	if p.users != nil {
 		return p.users
 	}
-	var present []*holding
-	for id := range p.leases {
-		for _, conn := range p.conns[id] {
-			present = append(present, conn[len(conn)-1])
-		}
-	}
-	slices.SortFunc(present, byPlace)
 	p.users = append(p.users, "users"...)
-	for _, h := range present {
-		p.users = append(append(p.users, ' '), h.name...)
+	for _, h := range p.order {
+		if p.alive(h.identity) {
+			p.users = append(append(p.users, ' '), h.name...)
+		}
 	}
 	p.users = append(p.users, '\n')
 	return p.users
@@ -142,8 +166,10 @@ func (p *presence) answer() []byte {
 // byPlace orders connections. Two may have the same place if NATS has lost its files: members
 // retain their places, and new members get the same ones again.
 func byPlace(a, b *holding) int {
-	return cmp.Or(cmp.Compare(a.Place, b.Place),
-		cmp.Compare(a.Node, b.Node), cmp.Compare(a.Start, b.Start), cmp.Compare(a.Conn, b.Conn))
+	if a.Place != b.Place {
+		return cmp.Compare(a.Place, b.Place)
+	}
+	return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Start, b.Start), cmp.Compare(a.Conn, b.Conn))
 }
 
 // orphans returns the names of dead nodes if it is this node's task to delete them. The first

@@ -100,6 +100,30 @@ func TestPresenceAfterARenameThatCameToNothing(t *testing.T) {
 	}
 }
 
+// The order holds whatever the log brings: early places late, equal places, and a connection whose
+// names have different ones.
+//
+// Rules: P-55
+func TestPresenceStaysInOrder(t *testing.T) {
+	b := newLogOfNames()
+	want := func(users string) {
+		t.Helper()
+		if got := b.to.Answer(); got != users+"\n" {
+			t.Errorf("got %q, want %q", got, users)
+		}
+	}
+	b.put(there.Lease(), nil)
+	b.name("cat", there, 1, 20)
+	b.name("bob", here, 1, 20)
+	b.name("amy", here, 2, 10)
+	want("users amy bob cat")
+	b.name("ann", here, 2, 30)
+	want("users bob cat ann")
+	b.gone("ann")
+	b.gone("cat")
+	want("users amy bob")
+}
+
 // A lease that is missing for a moment costs nobody the name.
 func TestPresenceHasMercy(t *testing.T) {
 	b := newLogOfNames()
