@@ -150,6 +150,9 @@ func (h *Hub) Whisper(name string, b *Block) error {
 // Has reports whether a member has that name.
 func (h *Hub) Has(name string) bool { return h.names[name] != nil }
 
+// Len returns the number of members.
+func (h *Hub) Len() int { return len(h.names) }
+
 // Users returns the answer to users, a whole line with its LF (P-55). The caller must
 // not change it.
 func (h *Hub) Users() []byte {

@@ -80,6 +80,19 @@ func (c *Conn) Hear() {
 	c.queue()
 }
 
+// InTurn queues a function that gives c a long answer. Each round runs only a few of them, oldest
+// first, so other commands pass them. It runs even if c is closed by then. Only the loop's
+// goroutine may call InTurn.
+func (c *Conn) InTurn(answer func()) {
+	c.loop.long = append(c.loop.long, longAnswer{c, answer})
+}
+
+// longAnswer is an answer that waits for its turn.
+type longAnswer struct {
+	to   *Conn
+	give func()
+}
+
 // ready records an event of the poller.
 func (c *Conn) ready(read, write, failed bool) {
 	c.readable = c.readable || read || failed

@@ -59,6 +59,9 @@ const (
 	// roundSize is how many bytes of answers end the reading of a round. A short line can ask for
 	// a long answer, and only the next round enforces the limit on memory (P-74).
 	roundSize = 1 << 20
+	// longSize is how many bytes of the answers that take turns end a round. A fan-out to thousands
+	// needs hundreds of rounds, and each of them waits for that much.
+	longSize = 64 << 10
 	// gather is the maximum number of pieces in one system call.
 	gather = 1024
 	// sweepStep is the number of outboxes written in a round. Looking for input this
@@ -101,6 +104,7 @@ type Loop struct {
 	sweep   []*Conn             // were dirty when the sweep began
 	swept   int                 // how many of sweep are done
 	behind  map[*guest]struct{} // owed more than sweepSize; see lags
+	long    []longAnswer        // wait for their turn, oldest first
 	tasks   []func()
 	buf     [readSize]byte
 	iov     [gather][]byte
@@ -178,6 +182,7 @@ func (l *Loop) Run() {
 		l.poller.report()
 		l.takeMail()
 		l.readAll()
+		l.giveTurns()
 		l.answer()
 		l.write()
 		l.expire()
@@ -198,7 +203,7 @@ func (l *Loop) end() {
 // wait returns when a connection is ready, a function is posted, or a timer has
 // expired.
 func (l *Loop) wait() {
-	if len(l.dirty) > 0 || l.swept < len(l.sweep) {
+	if len(l.dirty) > 0 || l.swept < len(l.sweep) || len(l.long) > 0 {
 		return
 	}
 	if len(l.ready) > 0 {
@@ -248,6 +253,18 @@ func (l *Loop) readAll() {
 	if l.ready == nil {
 		clear(ready)
 		l.ready = ready[:0]
+	}
+}
+
+// giveTurns gives the next long answers.
+func (l *Loop) giveTurns() {
+	for size := 0; size < longSize && len(l.long) > 0; {
+		a := l.long[0]
+		l.long[0], l.long = longAnswer{}, l.long[1:]
+		before := a.to.peer.Queued()
+		a.give()
+		size += a.to.peer.Queued() - before
+		l.spoke = append(l.spoke, a.to)
 	}
 }
 

@@ -8,6 +8,9 @@ import (
 	"parley/proto"
 )
 
+// shortList is the most members whose list is as cheap as other answers.
+const shortList = 1000
+
 // Alone is the room of a server that is not part of a cluster.
 type Alone struct {
 	out     Outside
@@ -36,6 +39,16 @@ func (r *Alone) outside() *Outside { return &r.out }
 // drop does nothing: here a member leaves without waiting.
 func (*Alone) drop(*Member) {}
 
+// broken ends the wait for a list that nobody gets.
+func (*Alone) broken(m *Member) { m.list(func() []byte { return nil }) }
+
+// list replies with the list of users, if m still waits for it.
+func (m *Member) list(users func() []byte) {
+	if m.State() == session.Asking && m.Pending() == session.Users {
+		m.replied(session.Reply{Lines: users()})
+	}
+}
+
 func (r *Alone) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 	switch a.Kind {
 	case session.Join:
@@ -50,6 +63,10 @@ func (r *Alone) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 		a.Block.Place(r.history.Time())
 		reply.Err = r.hub.Whisper(a.Name, a.Block)
 	case session.Users:
+		if r.hub.Len() > shortList {
+			m.conn.InTurn(func() { m.list(r.hub.Users) })
+			return reply, false
+		}
 		reply.Lines = r.hub.Users()
 	case session.Settle:
 		if a.Verb != proto.Inbox {

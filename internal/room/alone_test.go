@@ -1,6 +1,7 @@
 package room_test
 
 import (
+	"bytes"
 	"runtime"
 	"strings"
 	"testing"
@@ -78,4 +79,62 @@ func TestWaitingSendersHoldNoBlocks(t *testing.T) {
 		t.Errorf("each message holds %d bytes", each)
 	}
 	runtime.KeepAlive(r)
+}
+
+// patient is a connection whose turns come when the test says so.
+type patient struct {
+	conn
+	turns []func()
+}
+
+func (p *patient) InTurn(answer func()) { p.turns = append(p.turns, answer) }
+
+// crowd returns the first two of thousands of members.
+func crowd(c room.Conn) (first, second *room.Member) {
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	r := room.NewAlone(room.Outside{Now: time.Now}, new(past))
+	all := make([]room.Member, 2000)
+	for i := range all {
+		all[i].Join(r, c, opts, new(session.Stats))
+	}
+	return &all[0], &all[1]
+}
+
+func output(m *room.Member) string { return string(bytes.Join(m.Output(make([][]byte, 0, 10)), nil)) }
+
+// A long list of users waits for its turn, and other commands pass it. It still has the name of a
+// client that has sent EOF meanwhile.
+//
+// Rules: P-10, P-55
+func TestLongListsTakeTurns(t *testing.T) {
+	c := new(patient)
+	asker, other := crowd(c)
+	asker.Receive(time.Now(), []byte("users\n"))
+	asker.EOF(time.Now())
+	other.Receive(time.Now(), []byte("login bob\n"))
+	if output(asker) != "" || output(other) != proto.LoginOK {
+		t.Fatalf("before the turn: %.40q and %q", output(asker), output(other))
+	}
+	c.turns[0]()
+	if got := output(asker); !strings.HasPrefix(got, "users Anonymous1 bob ") || !asker.Leaving() {
+		t.Errorf("got %.40q; it has left: %v", got, asker.Leaving())
+	}
+}
+
+// If nobody can get the list, the lines behind it do not wait for its turn.
+//
+// Rules: P-11, P-90
+func TestLostListIsNotAwaited(t *testing.T) {
+	c := new(patient)
+	asker, other := crowd(c)
+	asker.Receive(time.Now(), []byte("users\nmsg bye\n"))
+	asker.EOF(time.Now())
+	asker.Broken(time.Now())
+	asker.Proceed(time.Now())
+	if got := output(other); got != "msg Anonymous1 bye\n" || asker.State() != session.Gone {
+		t.Errorf("got %q, state %v", got, asker.State())
+	}
+	for _, turn := range c.turns {
+		turn()
+	}
 }

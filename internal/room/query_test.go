@@ -85,11 +85,13 @@ func TestTurnsAreGivenBack(t *testing.T) {
 	}
 }
 
-// conn ignores all notifications.
+// conn ignores all notifications, and gives every turn at once.
 type conn struct{}
 
 func (conn) Touch() {}
 func (conn) Hear()  {}
+
+func (conn) InTurn(answer func()) { answer() }
 
 // crowded is a past in which nobody gets a turn in time.
 type crowded struct{ past }

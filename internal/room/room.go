@@ -1,7 +1,7 @@
 // Package room replies to the requests of sessions. The room of a single server is a
-// hub, and replies to everything but queries of the history at once. The room of a
-// cluster's node passes requests to the cluster, which may wait for other nodes. The
-// driver of the sessions calls a room, one call at a time.
+// hub, and replies at once, except to queries of the history and with long lists of users.
+// The room of a cluster's node passes requests to the cluster, which may wait for other
+// nodes. The driver of the sessions calls a room, one call at a time.
 package room
 
 import (
@@ -46,16 +46,19 @@ type Archive interface {
 // Room replies to requests of members, at once if it can.
 type Room interface {
 	ask(m *Member, a session.Ask) (r session.Reply, ok bool)
-	drop(m *Member) // its connection is closing
+	broken(m *Member) // nothing can be sent to it any more
+	drop(m *Member)   // its connection is closing
 	archive() Archive
 	outside() *Outside
 }
 
 // Conn is the connection of a member. Touch reports that the session has output or has
-// changed. Hear reports that it has a reply and may handle more lines.
+// changed. Hear reports that it has a reply and may handle more lines. InTurn calls answer
+// after those that wait already, while the other commands of everybody continue.
 type Conn interface {
 	Touch()
 	Hear()
+	InTurn(answer func())
 }
 
 // Member is a session with its place in a room. It begins with [Member.Join].
@@ -129,6 +132,7 @@ func (m *Member) Expel(r session.Reason, line string) {
 func (m *Member) Broken(now time.Time) {
 	m.Session.Broken(now)
 	m.query.cancel()
+	m.room.broken(m)
 }
 
 // Closing cancels the query of a peer that is about to see EOF, and ends deliveries to it.

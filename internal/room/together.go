@@ -79,9 +79,13 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 	case session.Whisper:
 		r.cluster.Whisper(m.in, a.Name, a.Block, done)
 	case session.Users:
-		known := m.knowsNames
+		list := func(line []byte) { reply(session.Reply{Lines: line}) }
+		if m.knowsNames {
+			m.conn.InTurn(func() { r.cluster.Users(true, list) })
+			return
+		}
 		m.knowsNames = true
-		r.cluster.Users(known, func(line []byte) { reply(session.Reply{Lines: line}) })
+		r.cluster.Users(false, list)
 	default: // Settle
 		r.settle(m, func() { done(nil) })
 	}
@@ -111,6 +115,8 @@ func (r *Together) leave(m *Member) (left bool) {
 	within = false
 	return left
 }
+
+func (*Together) broken(*Member) {}
 
 // drop ends deliveries to m, or its wait for a name. It leaves only after the cluster's last
 // reply, which may take long.

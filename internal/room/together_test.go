@@ -141,3 +141,15 @@ func TestLostNameEndsTheSessionAtOnce(t *testing.T) {
 		t.Errorf("dropped: %v, state %v", n.dropped, m.State())
 	}
 }
+
+// A list that need not wait for other nodes waits for its turn instead.
+func TestKnownListsTakeTurns(t *testing.T) {
+	n, c := new(nodes), new(patient)
+	var m room.Member
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Receive(time.Now(), []byte("users\nusers\n"))
+	n.replies[0]()
+	if m.Proceed(time.Now()); len(n.replies) != 1 || len(c.turns) != 1 {
+		t.Errorf("%d lists and %d turns", len(n.replies), len(c.turns))
+	}
+}

@@ -114,6 +114,8 @@ func (d *direct) takeMail(f func()) {
 func (*direct) Touch() {}
 func (*direct) Hear()  {}
 
+func (*direct) InTurn(answer func()) { answer() }
+
 func (d *direct) do(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

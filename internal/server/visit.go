@@ -137,6 +137,9 @@ func (v *visit) Touch() { v.conn.Touch() }
 // Hear is Touch for a session that can handle lines again.
 func (v *visit) Hear() { v.conn.Hear() }
 
+// InTurn makes the loop call answer when the turn for a long answer has come.
+func (v *visit) InTurn(answer func()) { v.conn.InTurn(answer) }
+
 // FollowTail gets a socket with unsent output, just before the loop closes it.
 func (v *visit) FollowTail(fd uintptr) { v.svc.server.followTail(v.gate, v.ip, fd) }
 

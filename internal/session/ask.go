@@ -10,8 +10,8 @@ import (
 // Kind is the kind of an [Ask].
 type Kind uint8
 
-// The kinds. A single server replies at once, except to Page and Search, and to the Settle
-// before them.
+// The kinds. A single server replies at once, except to Page and Search, to the Settle
+// before them, and to Users if the list is long.
 const (
 	Nothing Kind = iota
 	Join         // become a member under a given name (P-12, P-20)

@@ -133,9 +133,12 @@ func (s *Session) EOF(now time.Time) {
 }
 
 // leaveEarly ends the membership as soon as the peer's last line has taken effect, even
-// if answers are still to come (P-10).
+// if answers are still to come (P-10). Only the list of users needs the membership (P-55).
 func (s *Session) leaveEarly() {
-	if s.eof && !s.leaving && s.state == Asking && (s.asked.idle() || s.asked.Kind == Join) && s.onlyQueries() {
+	if !s.eof || s.leaving || s.state != Asking || s.asked.Kind == Users {
+		return
+	}
+	if (s.asked.idle() || s.asked.Kind == Join) && s.onlyQueries() {
 		s.leave()
 	}
 }

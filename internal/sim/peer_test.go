@@ -78,6 +78,8 @@ func (w *world) connect() {
 func (*peer) Touch() {}
 func (*peer) Hear()  {}
 
+func (*peer) InTurn(answer func()) { answer() }
+
 var names = []string{"amy", "bob", "Anonymous3", "no name", ""}
 
 // command has the client send something.

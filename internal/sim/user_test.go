@@ -59,6 +59,8 @@ func (u *user) Touch() {}
 // Hear gives the user its turn at once.
 func (u *user) Hear() { u.Proceed(time.Now()) }
 
+func (*user) InTurn(answer func()) { answer() }
+
 func (u *user) String() string { return fmt.Sprintf("#%d at %s", u.number, u.at.name) }
 
 func (c *chat) connect(s *server) {
