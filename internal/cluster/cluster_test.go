@@ -129,3 +129,27 @@ func TestNameOfADroppedMember(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A member that gets no more deliveries still sends, and its names stay its own until it leaves.
+//
+// Rules: P-11, P-26, P-90
+func TestSkippedMember(t *testing.T) {
+	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{})
+	ghost, other := join(t, one), join(t, one)
+	one.Do(func() { one.Skip(ghost.in) })
+	if err := ghost.login("bob"); err != nil {
+		t.Fatal(err)
+	}
+	if err := other.login("bob"); !errors.Is(err, hub.ErrNameTaken) {
+		t.Errorf("login: %v", err)
+	}
+	if err := other.whispers("bob", "psst"); !errors.Is(err, hub.ErrNoRecipient) {
+		t.Errorf("private message: %v", err)
+	}
+	ghost.says("bye")
+	other.hears("msg bob bye")
+	ghost.leave()
+	if err := other.login("bob"); err != nil {
+		t.Errorf("login afterwards: %v", err)
+	}
+}

@@ -195,11 +195,15 @@ func (l *link) release(name string, sequence uint64) {
 	})
 }
 
-// Drop ends deliveries to m, so that nobody gets an acknowledgement for a private message to it
-// (P-11). Unlike [Room.Leave], which is still necessary, it may be called while m waits for a reply.
-// A block or a claim of m that waits for its turn is never sent.
+// Skip ends deliveries to m, so that nobody gets an acknowledgement for a private message to it
+// (P-11). m still has its name, and may still send.
+func (r *Room) Skip(m *hub.Member) { r.hub.Leave(m) }
+
+// Drop is [Room.Skip] for a member whose session has ended. Unlike [Room.Leave], which is still
+// necessary, it may be called while m waits for a reply. A block or a claim of m that waits for its
+// turn is never sent.
 func (r *Room) Drop(m *hub.Member) {
-	r.hub.Leave(m)
+	r.Skip(m)
 	if own := r.queued[m]; own != nil {
 		own.Block = nil
 	}

@@ -18,7 +18,7 @@ var errPartitioned = errors.New("partitioned from the cluster")
 // Room is the public room of all nodes, as the sessions of this one meet it. Make it
 // with [Open].
 //
-// The loop owns it and calls Join, Rename, Publish, Whisper, Users, Settle, Drop and Leave.
+// The loop owns it and calls Join, Rename, Publish, Whisper, Users, Settle, Skip, Drop and Leave.
 // They reply at once or later, always in the loop. Other methods say who may call them.
 type Room struct {
 	// Fixed after Open.

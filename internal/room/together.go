@@ -11,6 +11,7 @@ import (
 type Cluster interface {
 	Join(to hub.Recipient, leaving func() bool, reply func(m *hub.Member, name string)) (giveUp func())
 	Leave(m *hub.Member, reply func())
+	Skip(m *hub.Member)
 	Drop(m *hub.Member)
 	Rename(m *hub.Member, name string, reply func(error))
 	Publish(from *hub.Member, b *hub.Block, reply func(n int))
@@ -116,7 +117,12 @@ func (r *Together) leave(m *Member) (left bool) {
 	return left
 }
 
-func (*Together) broken(*Member) {}
+// broken ends deliveries to m. Its last lines may still wait for the cluster.
+func (r *Together) broken(m *Member) {
+	if m.in != nil {
+		r.cluster.Skip(m.in)
+	}
+}
 
 // drop ends deliveries to m, or its wait for a name. It leaves only after the cluster's last
 // reply, which may take long.

@@ -153,3 +153,59 @@ func TestKnownListsTakeTurns(t *testing.T) {
 		t.Errorf("%d lists and %d turns", len(n.replies), len(c.turns))
 	}
 }
+
+// slow is a cluster that replies to each block when the test says so.
+type slow struct {
+	nodes
+	said    string
+	skipped bool
+}
+
+func (s *slow) Publish(_ *hub.Member, b *hub.Block, reply func(int)) {
+	s.said += string(b.Wire())
+	s.replies = append(s.replies, func() { reply(0) })
+}
+
+func (s *slow) Skip(*hub.Member)                { s.skipped = true }
+func (*slow) Leave(_ *hub.Member, reply func()) { reply() }
+
+// closedEarly returns a member that has closed in order while its messages wait for the cluster.
+func closedEarly(now time.Time, memory *session.Memory) (*room.Member, *slow) {
+	m, s := new(room.Member), new(slow)
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, Memory: memory}}
+	m.Join(room.NewTogether(room.Outside{Now: func() time.Time { return now }}, s, nil), conn{}, opts, new(session.Stats))
+	m.Receive(now, []byte("msg one\n"))
+	m.Receive(now, []byte("msg two\n"))
+	m.Broken(now)
+	m.EOF(now)
+	return m, s
+}
+
+// Lines before an orderly close take effect, even if the cluster is slow and their answers are
+// lost. Meanwhile they count against the memory limit, and their sender is not a recipient.
+//
+// Rules: P-11, P-74, P-90
+func TestLinesBeforeACloseWaitForTheCluster(t *testing.T) {
+	now, memory := time.Unix(0, 0), session.NewMemory(1<<20, nil)
+	m, s := closedEarly(now, memory)
+	if m.Timeout(now.Add(15 * time.Second)); s.dropped || !s.skipped || memory.Held() == 0 {
+		t.Fatalf("dropped: %v, skipped: %v, %d bytes count", s.dropped, s.skipped, memory.Held())
+	}
+	s.replies[0]()
+	m.Proceed(now)
+	s.replies[1]()
+	if s.said != "msg amy one\nmsg amy two\n" || m.State() != session.Gone {
+		t.Errorf("it said %q, state %v", s.said, m.State())
+	}
+}
+
+// Such lines do not hold the name for ever.
+//
+// Rules: P-11
+func TestLinesBeforeACloseHaveADeadline(t *testing.T) {
+	now := time.Unix(0, 0)
+	m, s := closedEarly(now, nil)
+	if m.Timeout(now.Add(20 * time.Second)); !s.dropped || m.State() != session.Gone {
+		t.Errorf("dropped: %v, state %v", s.dropped, m.State())
+	}
+}

@@ -34,6 +34,9 @@ const (
 	// lastWords is how long a connection is still read after writing to it has failed.
 	// Its peer may have sent something before it left (P-11).
 	lastWords = time.Second / 2
+	// lastLines replaces lastWords once the stream has ended in order, because its lines must take
+	// effect (P-10, P-90). It is longer than a node waits for NATS.
+	lastLines = 20 * time.Second
 )
 
 // Handler handles the lines of a [Life].
@@ -280,6 +283,8 @@ func (l *Life) due() (at time.Time, r Reason) {
 		return l.since.Add(linger), Left
 	case l.state == Gone:
 		return at, r
+	case l.broken && l.eof && !l.leaving:
+		return l.since.Add(lastLines), Lost
 	case l.broken:
 		return l.since.Add(lastWords), Lost
 	case l.locked && l.state < Draining:
