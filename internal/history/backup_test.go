@@ -40,6 +40,25 @@ func stored(t *testing.T, texts ...string) (file string) {
 	return file
 }
 
+// copyOf returns a copy of a closed history file.
+func copyOf(t *testing.T, original string) (file string) {
+	t.Helper()
+	file = newFile(t)
+	content, err := os.ReadFile(original)
+	must(t, errors.Join(err, os.WriteFile(file, content, 0o600)))
+	return file
+}
+
+// unindexed returns an empty history file that does not index its messages. With the race detector,
+// the index takes most of the time of a test that stores much.
+func unindexed(t *testing.T) (file string) {
+	t.Helper()
+	file = newFile(t)
+	open(t, history.Options{File: file}).h.Close(t.Context())
+	edit(t, file, "DROP TRIGGER message_said; DROP TRIGGER message_gone")
+	return file
+}
+
 // A backup has all messages up to some moment, and the server stores everything meanwhile.
 // After a restore, clients learn that later messages are missing.
 //
@@ -216,6 +235,9 @@ func TestKilledBackupsDoNotPileUp(t *testing.T) {
 func TestBackupOfALostHistoryStays(t *testing.T) {
 	lose := func(t *testing.T, file string) { must(t, os.Remove(file)) }
 	nothing := func(*testing.T, string) {}
+	original, itsBackup := stored(t, "precious"), newFile(t)
+	_, err := history.Backup(t.Context(), original, itsBackup)
+	must(t, err)
 	for name, test := range map[string]struct {
 		happens   func(t *testing.T, file string)
 		retention history.Retention
@@ -233,9 +255,7 @@ func TestBackupOfALostHistoryStays(t *testing.T) {
 			must(t, err)
 		}, history.Retention{}, 0},
 	} {
-		file, backup, log := stored(t, "precious"), newFile(t), make(firstLines, 10)
-		_, err := history.Backup(t.Context(), file, backup)
-		must(t, err)
+		file, backup, log := copyOf(t, original), copyOf(t, itsBackup), make(firstLines, 10)
 		test.happens(t, file)
 		opts := history.Options{File: file, Retention: test.retention, Now: func() time.Time { return noon.Add(time.Minute) }}
 		h, err := history.Open(opts)

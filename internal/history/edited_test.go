@@ -178,7 +178,7 @@ func TestFileFromTheFuture(t *testing.T) {
 // there are.
 func TestFutureIsPruned(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		file := newFile(t)
+		file := unindexed(t)
 		keep := history.Retention{For: 3 * history.PruneEvery}
 		ahead := func() time.Time { return time.Now().AddDate(14, 0, 0) }
 		h, err := history.Open(history.Options{File: file, Now: ahead})

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"time"
 
 	"parley/proto"
 )
@@ -21,6 +22,12 @@ const PruneEvery = pruneEvery
 // enough for tests.
 func (o Options) WithLimits(logLimit int64, ranked int) Options {
 	o.logLimit, o.ranked = logLimit, ranked
+	return o
+}
+
+// WithRetry sets the pause between two attempts to lock the file. Thousands of them take long.
+func (o Options) WithRetry(pause time.Duration) Options {
+	o.retry = pause
 	return o
 }
 

@@ -49,7 +49,8 @@ type file struct {
 	log   *os.File // SQLite's log of changes
 	write *sql.DB  // one connection
 	read  *sql.DB
-	hurry atomic.Bool // changes do not wait for other programs, nor for a disk that hangs
+	retry time.Duration // between two attempts to lock the file
+	hurry atomic.Bool   // changes do not wait for other programs, nor for a disk that hangs
 	// followed says that the file has moved, and that its log has had nothing of ours since.
 	followed atomic.Bool
 	// asking is full while somebody asks the disk for an answer.
@@ -68,7 +69,7 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 	case err == nil && info.Size() == 0 && !mayCreate:
 		return nil, errForeign
 	}
-	f := &file{name: name, asking: make(chan struct{}, 1)}
+	f := &file{name: name, retry: retryTime, asking: make(chan struct{}, 1)}
 	if f.write, err = sql.Open("sqlite", dsn(name, "_txlock=immediate")); err != nil {
 		return nil, err
 	}
@@ -168,7 +169,7 @@ func (f *file) transact(do func(*sql.Tx) error) error {
 
 // transactUntil is transact with a deadline for that wait. It tries at least once.
 func (f *file) transactUntil(until time.Time, do func(*sql.Tx) error) error {
-	for ; ; time.Sleep(retryTime) {
+	for ; ; time.Sleep(f.retry) {
 		err := f.awaitDisk(answerTime)
 		if err == nil {
 			err = f.try(do)

@@ -110,7 +110,7 @@ func TestTruncatedWhileRunning(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("elsewhere the file must not be opened for a look")
 	}
-	file := newFile(t)
+	file := unindexed(t)
 	m := open(t, history.Options{File: file})
 	fill(t, m.h, 1<<20)
 	m.h.Close(t.Context()) // all is in the file, and not in SQLite's log
@@ -148,7 +148,7 @@ func TestOverwrittenWhileRunning(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("elsewhere the file must not be opened for a look")
 	}
-	file := newFile(t)
+	file := unindexed(t)
 	m := open(t, history.Options{File: file})
 	fill(t, m.h, 1<<20)
 	m.h.Close(t.Context())
@@ -390,7 +390,7 @@ func TestQueryWhileTheFileIsAway(t *testing.T) {
 
 // Several goroutines watch the file while it grows. None takes an earlier size for a truncation.
 func TestGrowthIsNotDamage(t *testing.T) {
-	file := newFile(t)
+	file := unindexed(t)
 	m := open(t, history.Options{File: file})
 	ctx, stop := context.WithCancel(t.Context())
 	var watchers sync.WaitGroup

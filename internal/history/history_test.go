@@ -102,21 +102,27 @@ func (m *model) want(p proto.Page) (lines string) {
 //
 // Rules
 func TestPagesAreThoseOfAPlainList(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "said.db")
-	for _, opts := range []history.Options{{}, {File: file, MemoryLines: 20}, {File: file, MemoryLines: 1}} {
+	file := unindexed(t)
+	for _, opts := range []history.Options{{MemoryLines: history.DefaultMemoryLines}, {File: file, MemoryLines: 8}, {File: file, MemoryLines: 1}} {
 		m := open(t, opts)
 		rng := rand.New(rand.NewPCG(1, 2))
 		if opts.MemoryLines == 1 {
 			m.all = readAll(t, m)
 		}
-		for range 300 {
+		for range 120 {
 			texts := make([]string, 1+rng.IntN(4))
 			for i := range texts {
 				texts[i] = fmt.Sprint("text ", rng.Uint32())
 			}
-			m.say(texts...)
-			p := proto.Page{Range: proto.Range(rng.IntN(3)), N: 1 + rng.IntN(60)}
-			p.ID = m.all[rng.IntN(len(m.all))].id + int64(rng.IntN(3)) - 1
+			if saved := m.say(texts...); rng.IntN(2) == 0 {
+				saved.Stored() // memory drops only messages that are on disk
+			}
+			p := proto.Page{Range: proto.Range(rng.IntN(3)), N: 1 + rng.IntN(24)}
+			among := len(m.all)
+			if rng.IntN(4) > 0 {
+				among = min(among, opts.MemoryLines+6) // memory ends and the file begins among these
+			}
+			p.ID = m.all[len(m.all)-1-rng.IntN(among)].id + int64(rng.IntN(3)) - 1
 			if p.ID < m.all[0].id && p.Range == proto.Since {
 				p.ID = m.all[0].id
 			}

@@ -32,8 +32,9 @@ type Options struct {
 	// Messages that [Log.Append] refused do not count.
 	Committed func(upTo int64, kept bool, took time.Duration)
 
-	logLimit int64 // default [logLimit], less in tests
-	ranked   int   // default [maxRanked], less in tests
+	logLimit int64         // default [logLimit], less in tests
+	ranked   int           // default [maxRanked], less in tests
+	retry    time.Duration // default [retryTime], more in tests
 }
 
 func (o Options) orDefaults() Options {
@@ -42,6 +43,7 @@ func (o Options) orDefaults() Options {
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	o.logLimit = cmp.Or(o.logLimit, logLimit)
 	o.ranked = cmp.Or(o.ranked, maxRanked)
+	o.retry = cmp.Or(o.retry, retryTime)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -124,7 +126,7 @@ func (l *Log) open() (err error) {
 		l.lock.release()
 		return err
 	}
-	l.archive = l.file
+	l.archive, l.file.retry = l.file, l.opts.retry
 	for _, step := range []func() error{l.file.lockLog, l.file.check, l.load, l.watch} {
 		if err := step(); err != nil {
 			_ = l.file.close() // the first error says more

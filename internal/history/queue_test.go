@@ -54,7 +54,7 @@ func TestQueueOfShortMessagesIsBounded(t *testing.T) {
 	const most, block = 20_000, 100
 	file := newFile(t)
 	m := open(t, history.Options{File: file})
-	unlock := lockFile(t, file)
+	defer lockFile(t, file)()
 	wire := bytes.Repeat([]byte("msg bob x\n"), block)
 	for range most/block + 1 {
 		m.h.Append(wire, block)
@@ -63,7 +63,7 @@ func TestQueueOfShortMessagesIsBounded(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 	m.h.Hurry(true) // storing them all takes long
-	unlock()
+	m.h.Close(t.Context())
 }
 
 // Messages that the full queue refuses do not pile up in memory behind those that wait.
@@ -85,17 +85,19 @@ func TestFloodWithAStuckDisk(t *testing.T) {
 //
 // Rules: X-10
 func TestSearchOfALongQueue(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	defer lockFile(t, file)()
-	want := ""
-	for i := range 12 {
-		m.say(fmt.Sprint("word ", i, strings.Repeat(".", 16_000)))
-		want = m.all[i].line + want
-	}
-	if got, err := m.h.Search(t.Context(), nil, []byte("word"), m.h.Newest(), func() {}); string(got) != "search 12\n"+want {
-		t.Errorf("%.80q, %v", got, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file}.WithRetry(100*time.Millisecond))
+		defer lockFile(t, file)()
+		want := ""
+		for i := range 12 {
+			m.say(fmt.Sprint("word ", i, strings.Repeat(".", 16_000)))
+			want = m.all[i].line + want
+		}
+		if got, err := m.h.Search(t.Context(), nil, []byte("word"), m.h.Newest(), func() {}); string(got) != "search 12\n"+want {
+			t.Errorf("%.80q, %v", got, err)
+		}
+	})
 }
 
 // A query that got no turn arrives cancelled. Nothing else limits how many of those run at a time.
@@ -136,7 +138,7 @@ func TestRefusedMessagesAreNotHeld(t *testing.T) {
 func TestMessagesWaitForALockedFileTogether(t *testing.T) {
 	file := newFile(t)
 	synctest.Test(t, func(t *testing.T) {
-		m := open(t, history.Options{File: file})
+		m := open(t, history.Options{File: file}.WithRetry(100*time.Millisecond))
 		unlock := lockFile(t, file)
 		var receipts []*history.Receipt
 		for _, pause := range []time.Duration{time.Second, 9 * time.Second, 22 * time.Second} {

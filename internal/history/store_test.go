@@ -37,59 +37,61 @@ func TestPragmas(t *testing.T) {
 // When an erase is reported as done, no byte of the messages is left in any file, and
 // no query returns them. Messages that are sent meanwhile are all stored.
 func TestEraseUnderLoad(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	const secrets = 700
-	var wire []byte
-	for i := range secrets {
-		wire = proto.AppendPublic(wire, "mallory", fmt.Appendf(nil, "the secret%dword is out", i))
-	}
-	_, saved := m.h.Store(wire, secrets)
-	saved.Stored()
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file})
+		const secrets = 700
+		var wire []byte
+		for i := range secrets {
+			wire = proto.AppendPublic(wire, "mallory", fmt.Appendf(nil, "the secret%dword is out", i))
+		}
+		_, saved := m.h.Store(wire, secrets)
+		saved.Stored()
 
-	stop, said := make(chan struct{}), make(chan int)
-	go func() {
-		n := 0
-		defer func() { said <- n }()
-		for {
-			select {
-			case <-stop:
-				return
-			default:
+		stop, said := make(chan struct{}), make(chan int)
+		go func() {
+			n := 0
+			defer func() { said <- n }()
+			for {
+				select {
+				case <-stop:
+					return
+				default:
+				}
+				if _, saved := m.h.Store([]byte("msg bob the word is out\n"), 1); !saved.Stored() {
+					t.Error("not kept")
+				}
+				n++
 			}
-			if _, saved := m.h.Store([]byte("msg bob the word is out\n"), 1); !saved.Stored() {
-				t.Error("not kept")
-			}
-			n++
+		}()
+		if removed, err := history.Erase(t.Context(), file, "mallory"); err != nil || removed != secrets {
+			t.Errorf("%d removed, %v", removed, err)
 		}
-	}()
-	if removed, err := history.Erase(t.Context(), file, "mallory"); err != nil || removed != secrets {
-		t.Errorf("%d removed, %v", removed, err)
-	}
-	for _, name := range []string{file, file + "-wal", file + "-shm"} {
-		b, err := os.ReadFile(name)
-		if err != nil || bytes.Contains(b, []byte("secret")) || bytes.Contains(b, []byte("mallory")) {
-			t.Errorf("%s still has it (%v)", name, err)
-		}
-	}
-	var lookers sync.WaitGroup
-	for range 8 {
-		lookers.Go(func() {
-			if _, lines := m.page(proto.Page{N: proto.MaxPage}); strings.Contains(lines, "mallory") {
-				t.Error("what was erased is served")
+		for _, name := range []string{file, file + "-wal", file + "-shm"} {
+			b, err := os.ReadFile(name)
+			if err != nil || bytes.Contains(b, []byte("secret")) || bytes.Contains(b, []byte("mallory")) {
+				t.Errorf("%s still has it (%v)", name, err)
 			}
-		})
-	}
-	lookers.Wait()
-	close(stop)
-	n, all := <-said, 0
-	_ = history.Export(t.Context(), file, func(history.Message) error { all++; return nil })
-	if all != n {
-		t.Errorf("of %d messages %d are left", n, all)
-	}
-	if d := m.h.Disk(); d.Stored != uint64(secrets+n) || d.Refused != 0 || d.Waiting != 0 || d.Err != nil {
-		t.Errorf("%+v after %d", d, secrets+n)
-	}
+		}
+		var lookers sync.WaitGroup
+		for range 8 {
+			lookers.Go(func() {
+				if _, lines := m.page(proto.Page{N: proto.MaxPage}); strings.Contains(lines, "mallory") {
+					t.Error("what was erased is served")
+				}
+			})
+		}
+		lookers.Wait()
+		close(stop)
+		n, all := <-said, 0
+		_ = history.Export(t.Context(), file, func(history.Message) error { all++; return nil })
+		if all != n {
+			t.Errorf("of %d messages %d are left", n, all)
+		}
+		if d := m.h.Disk(); d.Stored != uint64(secrets+n) || d.Refused != 0 || d.Waiting != 0 || d.Err != nil {
+			t.Errorf("%+v after %d", d, secrets+n)
+		}
+	})
 }
 
 // An erase removes messages from memory wherever they are, even the newest, and leaves
@@ -180,18 +182,20 @@ func TestPrunedIsAGap(t *testing.T) {
 //
 // Rules: X-10, P-84
 func TestSearchFindsTheNewest(t *testing.T) {
-	m := open(t, history.Options{File: newFile(t)})
-	for i := range 20 {
-		m.say(fmt.Sprint("word", i))
-		block, err := m.h.Search(context.Background(), nil, fmt.Appendf(nil, "word%d", i), m.h.Newest(), func() {})
-		if err != nil || !bytes.HasPrefix(block, []byte("search 1\n")) {
-			t.Fatalf("word %d: %q, %v", i, block, err)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: newFile(t)})
+		for i := range 20 {
+			m.say(fmt.Sprint("word", i))
+			block, err := m.h.Search(context.Background(), nil, fmt.Appendf(nil, "word%d", i), m.h.Newest(), func() {})
+			if err != nil || !bytes.HasPrefix(block, []byte("search 1\n")) {
+				t.Fatalf("word %d: %q, %v", i, block, err)
+			}
 		}
-	}
-	many := strings.Repeat("word1 x,", 2000)
-	if block, err := m.h.Search(context.Background(), nil, []byte(many), m.h.Newest(), func() {}); err != nil || string(block) != "search 0\n" {
-		t.Errorf("many words: %q, %v", block, err)
-	}
+		many := strings.Repeat("word1 x,", 2000)
+		if block, err := m.h.Search(context.Background(), nil, []byte(many), m.h.Newest(), func() {}); err != nil || string(block) != "search 0\n" {
+			t.Errorf("many words: %q, %v", block, err)
+		}
+	})
 }
 
 // Two servers do not keep the same file, by whatever name.
@@ -283,17 +287,19 @@ func begin(t *testing.T, file, statements string) (end func()) {
 //
 // Rules: P-73
 func TestCloseOfALockedFile(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	defer lockFile(t, file)()
-	m.say("late")
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	began := time.Now()
-	m.h.Close(ctx)
-	if took := time.Since(began); took > 6*time.Second { // P-73; a sender would wait for 30 s
-		t.Errorf("it took %v", took)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file}.WithRetry(100*time.Millisecond))
+		defer lockFile(t, file)()
+		m.say("late")
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		began := time.Now()
+		m.h.Close(ctx)
+		if took := time.Since(began); took > 6*time.Second { // P-73; a sender would wait for 30 s
+			t.Errorf("it took %v", took)
+		}
+	})
 }
 
 // A stop does not wait until everything is on disk that is queued, and what is not is a gap
@@ -301,7 +307,7 @@ func TestCloseOfALockedFile(t *testing.T) {
 //
 // Rules: P-73, X-7
 func TestStopWithAFullQueue(t *testing.T) {
-	file := newFile(t)
+	file := unindexed(t)
 	const messages = 3000
 	var h *history.Log
 	groups := 0
@@ -344,7 +350,7 @@ func TestStopWithAFullQueue(t *testing.T) {
 // Rules: X-6
 func TestLongBlocks(t *testing.T) {
 	for _, lines := range []int{1, 1000} {
-		m := open(t, history.Options{File: newFile(t), MemoryLines: lines})
+		m := open(t, history.Options{File: unindexed(t), MemoryLines: lines})
 		long := strings.Repeat("x", proto.MaxLine-10)
 		for i := range 150 {
 			m.say(fmt.Sprint(i, " ", long))
@@ -409,7 +415,7 @@ func TestUnusableFiles(t *testing.T) {
 		}
 		return file
 	}
-	damaged := newFile(t)
+	damaged := unindexed(t)
 	m := open(t, history.Options{File: damaged})
 	for i := range 300 {
 		m.say(fmt.Sprint("text ", i, strings.Repeat(" x", 200)))
@@ -456,27 +462,29 @@ func TestUnusableFiles(t *testing.T) {
 // When a file that could not be written works again, the server notices it although nobody
 // sends a message.
 func TestWorksAgainInSilence(t *testing.T) {
-	file, log := newFile(t), make(lines, 10)
-	m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(log, nil))})
-	unlock := lockFile(t, file)
-	m.h.Hurry(true)
-	if m.say("lost").Stored() {
-		t.Fatal("stored in a locked file")
-	}
-	unlock()
-	m.h.Hurry(false)
-	late := time.After(time.Minute)
-	for again := false; !again; {
-		select {
-		case line := <-log:
-			again = strings.Contains(line, "messages are stored again")
-		case <-late:
-			t.Fatal("the server does not try again")
+	synctest.Test(t, func(t *testing.T) {
+		file, log := newFile(t), make(lines, 10)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(log, nil))})
+		unlock := lockFile(t, file)
+		m.h.Hurry(true)
+		if m.say("lost").Stored() {
+			t.Fatal("stored in a locked file")
 		}
-	}
-	if err := m.h.Disk().Err; err != nil {
-		t.Error(err)
-	}
+		unlock()
+		m.h.Hurry(false)
+		late := time.After(time.Minute)
+		for again := false; !again; {
+			select {
+			case line := <-log:
+				again = strings.Contains(line, "messages are stored again")
+			case <-late:
+				t.Fatal("the server does not try again")
+			}
+		}
+		if err := m.h.Disk().Err; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // lines is a log whose lines a test can wait for.

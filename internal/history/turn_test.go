@@ -60,26 +60,28 @@ func fill(t *testing.T, h *history.Log, bytes int) {
 // While another program reads, the log of changes grows. It shrinks once that program
 // has gone, although nobody says anything. No sender waits until all of it is copied.
 func TestLogShrinks(t *testing.T) {
-	const limit = 512 << 10
-	file := newFile(t)
-	m := open(t, history.Options{File: file}.WithLimits(limit, 0))
-	m.say("hi").Stored()
-	end := holdSnapshot(t, file)
-	fill(t, m.h, 3*limit/2)
-	if size := logSize(t, file); size <= limit {
-		t.Fatalf("%d bytes: the reader does not hold it", size)
-	}
-	await(t, "commits stop copying the log", func() bool { return m.h.Pragma("wal_autocheckpoint") == "0" })
-	end()
-	awaitSmallLog(t, file, limit)
-	await(t, "commits copy the log again", func() bool { return m.h.Pragma("wal_autocheckpoint") != "0" })
-	_, saved := m.h.Store([]byte("msg bob the last\n"), 1)
-	if !saved.Stored() {
-		t.Error("not kept")
-	}
-	if block, err := m.h.Search(context.Background(), nil, []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
-		t.Errorf("%q, %v", block, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		const limit = 512 << 10
+		file := newFile(t)
+		m := open(t, history.Options{File: file}.WithLimits(limit, 0))
+		m.say("hi").Stored()
+		end := holdSnapshot(t, file)
+		fill(t, m.h, 3*limit/2)
+		if size := logSize(t, file); size <= limit {
+			t.Fatalf("%d bytes: the reader does not hold it", size)
+		}
+		await(t, "commits stop copying the log", func() bool { return m.h.Pragma("wal_autocheckpoint") == "0" })
+		end()
+		awaitSmallLog(t, file, limit)
+		await(t, "commits copy the log again", func() bool { return m.h.Pragma("wal_autocheckpoint") != "0" })
+		_, saved := m.h.Store([]byte("msg bob the last\n"), 1)
+		if !saved.Stored() {
+			t.Error("not kept")
+		}
+		if block, err := m.h.Search(context.Background(), nil, []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
+			t.Errorf("%q, %v", block, err)
+		}
+	})
 }
 
 // Senders wait while the system frees a part of the log. So neither the server nor a commit frees
@@ -108,7 +110,7 @@ func TestLargeLogShrinksInSteps(t *testing.T) {
 // without limit.
 func TestLookersLetTheLogShrink(t *testing.T) {
 	const limit = 512 << 10
-	file := newFile(t)
+	file := unindexed(t)
 	m := open(t, history.Options{File: file, MemoryLines: 1}.WithLimits(limit, 0))
 	m.say("hi").Stored()
 	ctx, stop := context.WithCancel(context.Background())
@@ -229,38 +231,34 @@ func TestTurnIsBounded(t *testing.T) {
 // The log of changes gets its turn although there is always somebody who looks: those
 // who come later wait for it.
 func TestLogGetsItsTurn(t *testing.T) {
-	m := open(t, history.Options{})
-	look := func() (done func(), err error) {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
-		defer cancel()
-		return m.h.Turn(ctx, proto.History)
-	}
-	done, err := look()
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := make(chan func())
-	go func() { all <- m.h.AllTurns() }()
-	for until := time.Now().Add(20 * time.Second); ; { // it may not have begun to wait
-		next, err := look()
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{})
+		look := func() (done func(), err error) {
+			ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
+			defer cancel()
+			return m.h.Turn(ctx, proto.History)
+		}
+		done, err := look()
 		if err != nil {
-			break
+			t.Fatal(err)
 		}
-		if done(); time.Now().After(until) {
-			t.Fatal("it never gets its turn")
+		all := make(chan func())
+		go func() { all <- m.h.AllTurns() }()
+		synctest.Wait()
+		if _, err := look(); err == nil {
+			t.Fatal("a later query passes it")
 		}
-		done = next // somebody looks all the time
-	}
-	done()
-	done = <-all
-	if _, err := look(); err == nil {
-		t.Error("somebody looks at the same time")
-	}
-	done()
-	if done, err = look(); err != nil {
-		t.Error(err)
-	}
-	done()
+		done()
+		done = <-all
+		if _, err := look(); err == nil {
+			t.Error("somebody looks at the same time")
+		}
+		done()
+		if done, err = look(); err != nil {
+			t.Error(err)
+		}
+		done()
+	})
 }
 
 // Of words that are common the newest come first; a search that is called off ends.
@@ -294,32 +292,34 @@ func TestSearchOfCommonWords(t *testing.T) {
 //
 // Rules: X-10, P-84
 func TestSearchWithAStuckDisk(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	m.say("the word is out").Stored()
-	unlock := lockFile(t, file)
-	saved := m.say("the Wörd is on its way", "another")
-	search := func(newest int64) string {
-		began := time.Now()
-		found, err := m.h.Search(t.Context(), nil, []byte("WORD"), newest, func() {})
-		if took := time.Since(began); err != nil || took > 4*time.Second { // a change waits for 30 s
-			t.Errorf("%v after %v", err, took)
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file}.WithRetry(100*time.Millisecond))
+		m.say("the word is out").Stored()
+		unlock := lockFile(t, file)
+		saved := m.say("the Wörd is on its way", "another")
+		search := func(newest int64) string {
+			began := time.Now()
+			found, err := m.h.Search(t.Context(), nil, []byte("WORD"), newest, func() {})
+			if took := time.Since(began); err != nil || took > 4*time.Second { // a change waits for 30 s
+				t.Errorf("%v after %v", err, took)
+			}
+			_, lines, _ := strings.Cut(string(found), "\n")
+			return lines
 		}
-		_, lines, _ := strings.Cut(string(found), "\n")
-		return lines
-	}
-	out, way := m.all[0].line, m.all[1].line
-	if got := search(m.h.Newest()); got != way+out {
-		t.Errorf("while it is stuck: %q", got)
-	}
-	if got := search(m.all[0].id); got != out {
-		t.Errorf("up to the first: %q", got)
-	}
-	unlock()
-	saved.Stored()
-	if got := search(m.h.Newest()); !strings.Contains(got, way) || !strings.Contains(got, out) {
-		t.Errorf("when the disk goes on: %q", got)
-	}
+		out, way := m.all[0].line, m.all[1].line
+		if got := search(m.h.Newest()); got != way+out {
+			t.Errorf("while it is stuck: %q", got)
+		}
+		if got := search(m.all[0].id); got != out {
+			t.Errorf("up to the first: %q", got)
+		}
+		unlock()
+		saved.Stored()
+		if got := search(m.h.Newest()); !strings.Contains(got, way) || !strings.Contains(got, out) {
+			t.Errorf("when the disk goes on: %q", got)
+		}
+	})
 }
 
 // brittle is an archive that fails on demand.
@@ -367,31 +367,35 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 //
 // Rules: X-10
 func TestSearchForALongLine(t *testing.T) {
-	m := open(t, history.Options{File: newFile(t)})
-	var words []string
-	for i := range 32 {
-		words = append(words, fmt.Sprint("word", i))
-	}
-	m.say(strings.Join(words, " "), strings.Join(words[1:], " ")).Stored()
-	query := strings.Repeat("word0 ", 100) + strings.Join(words, " ") + " another"
-	block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
-	if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
-		t.Errorf("%q, %v", head, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: newFile(t)})
+		var words []string
+		for i := range 32 {
+			words = append(words, fmt.Sprint("word", i))
+		}
+		m.say(strings.Join(words, " "), strings.Join(words[1:], " ")).Stored()
+		query := strings.Repeat("word0 ", 100) + strings.Join(words, " ") + " another"
+		block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
+		if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
+			t.Errorf("%q, %v", head, err)
+		}
+	})
 }
 
 // SQLite may split a word at each mark, and one long word must not pass the limit on words.
 //
 // Rules: X-10
 func TestSearchForALongWord(t *testing.T) {
-	m := open(t, history.Options{File: newFile(t)})
-	m.say(strings.Repeat("a ", 32), strings.Repeat("a ", 31), "किताब", "बात कि").Stored()
-	for _, query := range []string{
-		strings.Repeat("a\u0903", 100), strings.Repeat("a\u19b0", 100), strings.Repeat("a\u1cf2", 32) + " b", "किताब",
-	} {
-		block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
-		if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
-			t.Errorf("%.4q: %q, %v", query, head, err)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: newFile(t)})
+		m.say(strings.Repeat("a ", 32), strings.Repeat("a ", 31), "किताब", "बात कि").Stored()
+		for _, query := range []string{
+			strings.Repeat("a\u0903", 100), strings.Repeat("a\u19b0", 100), strings.Repeat("a\u1cf2", 32) + " b", "किताब",
+		} {
+			block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
+			if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
+				t.Errorf("%.4q: %q, %v", query, head, err)
+			}
 		}
-	}
+	})
 }
