@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"strconv"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -125,6 +126,7 @@ type (
 	Identity = identity
 	Presence = presence
 	Fence    = fence
+	Pace     = pace
 )
 
 var (
@@ -155,3 +157,5 @@ func (p *presence) Find(name string) (identity, bool) {
 }
 
 func (f *fence) Pass(do func() error) error { return f.pass(do) }
+
+func (p *pace) Pause(now, sent time.Time, bytes int) time.Duration { return p.pause(now, sent, bytes) }

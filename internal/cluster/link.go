@@ -154,7 +154,7 @@ func (l *link) attend() error {
 }
 
 // follow applies the entries of a log in order, in the loop, until the link ends. apply
-// returns how many bytes of backlog our members got: they get paceBytes in each paceTime.
+// returns how many bytes of backlog our members got; see [pace].
 func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 	l.running.Go(func() {
 		for {
@@ -162,12 +162,12 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 			if err != nil {
 				return
 			}
-			backlog := 0
+			var p pace
 			for e := range entries {
-				backlog, from = l.applyAll(backlog, e, entries, apply)
-				if backlog >= paceBytes {
-					backlog = 0
-					l.pause(paceTime)
+				newest, backlog := l.applyAll(e, entries, apply)
+				from = newest.Sequence + 1
+				if d := p.pause(time.Now(), newest.Time, backlog); d > 0 {
+					l.pause(d)
 				}
 			}
 		}
@@ -179,17 +179,17 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 const atOnce = 64 << 10
 
 // applyAll applies an entry and those that wait behind it, so that messages travel in the same
-// writes. It returns the sequence of the next one.
-func (l *link) applyAll(backlog int, e Entry, behind <-chan Entry, apply func(Entry) int) (_ int, next uint64) {
+// writes. It returns the last of them, and the sum of what apply has returned.
+func (l *link) applyAll(e Entry, behind <-chan Entry, apply func(Entry) int) (_ Entry, backlog int) {
 	l.room.opts.DoInTurn(func() (size int) {
 		backlog += apply(e)
-		for size = len(e.Value); len(behind) > 0 && backlog < paceBytes && size < atOnce; size += len(e.Value) {
+		for size = len(e.Value); len(behind) > 0 && size < atOnce; size += len(e.Value) {
 			e = <-behind
 			backlog += apply(e)
 		}
 		return size
 	})
-	return backlog, e.Sequence + 1
+	return e, backlog
 }
 
 // pause waits for d or for the end of the link. It reports whether the link goes on.

@@ -17,14 +17,6 @@ import (
 	"parley/proto"
 )
 
-// A node that was partitioned delivers its backlog no faster than this. Otherwise members
-// who read slowly would be disconnected (P-71).
-const (
-	backlogAge = 5 * time.Second // older entries are backlog
-	paceBytes  = 256 << 10       // in each
-	paceTime   = time.Second / 4
-)
-
 // pendingBlock is one of our own blocks on its way through the log of messages.
 type pendingBlock struct {
 	*hub.Block // nil if its sender was dropped while it waited for its turn
