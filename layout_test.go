@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -24,11 +25,20 @@ type sourceFile struct {
 func (f sourceFile) folder() string { return path.Dir(f.path) }
 func (f sourceFile) isTest() bool   { return strings.HasSuffix(f.path, "_test.go") }
 
-// sourceFiles parses every Go file below the root, comments included.
+// sourceFiles returns every Go file below the root, comments included.
 func sourceFiles(t *testing.T) []sourceFile {
 	t.Helper()
-	var files []sourceFile
-	err := filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
+	files, err := parseOnce()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+var parseOnce = sync.OnceValues(parseAll)
+
+func parseAll() (files []sourceFile, err error) {
+	err = filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -50,10 +60,7 @@ func sourceFiles(t *testing.T) []sourceFile {
 		files = append(files, sourceFile{filepath.ToSlash(name), file, set})
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
+	return files, err
 }
 
 // rowOfFolder is the beginning of a row in the architecture's table of folders.

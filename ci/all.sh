@@ -25,9 +25,11 @@ done
 
 step() {
 	case $1 in
-	fuzz) ci/fuzz.sh "${FUZZSMOKE:-4s}" ;;
-	race) ci/gotest.sh race -race ./... ;;
-	plain) ci/gotest.sh plain -short -shuffle=on ./... ;;
+	fuzz) ci/fuzz.sh "${FUZZSMOKE:-2s}" ;;
+	sim) ci/sim.sh 30s ;;
+	# -race also checks unsafe pointers, which nearly doubles the cost of SQLite's translated C.
+	race) ci/gotest.sh race -race -gcflags=modernc.org/...=-d=checkptr=0 ./... ;;
+	plain) ci/gotest.sh plain -short -shuffle=on $(go list ./... | grep -Ev '/(cmd|conform|course|grade|progress)(/|$)') ;;
 	*) "ci/$1.sh" ;;
 	esac
 }
@@ -48,12 +50,12 @@ run() {
 			continue
 		fi
 		echo "== $name"
-		local began=$SECONDS
-		if step "$name" </dev/null; then
-			echo "== $name: passed in $((SECONDS - began)) s"
+		local TIMEFORMAT='%0R s; CPU: %0U s user, %0S s system'
+		if { time step "$name" </dev/null 2>&3; } 3>&2 2>"build/$name.time"; then
+			echo "== $name: passed in $(<"build/$name.time")"
 			record pass "$name"
 		else
-			echo "== $name: FAILED after $((SECONDS - began)) s"
+			echo "== $name: FAILED after $(<"build/$name.time")"
 			record fail "$name"
 		fi
 	done

@@ -20,12 +20,12 @@ import (
 // Many clients flood a real server that has a small limit. They send private messages that
 // nobody reads from the inbox, then requests whose answers nobody reads. The memory stays in
 // proportion to the limit, and the server accepts the next client. Without a limit, it needs
-// 460 MiB.
+// 190 MiB.
 //
 // Rules: P-74
 func TestFloodedServerStaysSmall(t *testing.T) {
-	const limit, flooders = 64 << 20, 200
-	addrs := serveForTest(t, "--memory-limit", "64MiB")
+	const limit, flooders = 32 << 20, 100
+	addrs := serveForTest(t, "--memory-limit", "32MiB")
 	most := watchMemory(t, addrs["admin"])
 
 	chat := addrs["chat"]

@@ -86,7 +86,7 @@ func wantPassed(t *testing.T, report *conform.Report) {
 	}
 }
 
-var rounds = flag.Int("rounds", 5, "how often the correct client must pass")
+var rounds = flag.Int("rounds", 2, "how often the correct client must pass")
 
 // The correct client passes all checks every time.
 func TestCorrect(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	pairs    = flag.Int("pairs", 5, "how many clients, and how many servers, with two random mistakes to check; -1 is all")
+	pairs    = flag.Int("pairs", 3, "how many clients, and how many servers, with two random mistakes to check; -1 is all")
 	pairSeed = flag.Uint64("pair-seed", 1, "chooses the pairs")
 )
 

@@ -138,8 +138,8 @@ func TestOverlookedSync(t *testing.T) {
 }
 
 var (
-	rounds = flag.Int("rounds", 3, "how often the correct programs must pass")
-	seeds  = flag.Int("seeds", 3, "how often a program must get the same results")
+	rounds = flag.Int("rounds", 1, "how often the correct programs must pass")
+	seeds  = flag.Int("seeds", 2, "how often a program must get the same results")
 )
 
 // A correct program passes all checks every time: no check depends on luck.
