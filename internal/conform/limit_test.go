@@ -88,9 +88,33 @@ func TestWaiting(t *testing.T) {
 				return here, there.Close()
 			},
 		}
-		runWith(t.Context(), t, opts, check("slow", func(t *conform.ServerT) { t.Pause(2500*time.Millisecond - 200) }))
-		if want := "slow 2.5s to pass, slow 2.5s to pass"; strings.Join(waits, ", ") != want {
+		runWith(t.Context(), t, opts, check("slow", func(t *conform.ServerT) {
+			for range t.Attempts("bob to leave", 1700*time.Millisecond) {
+				t.Pause(time.Millisecond)
+			}
+			t.Pause(time.Second - 200)
+		}))
+		if want := "slow bob to leave, at most 2s, slow 1s to pass"; strings.Join(waits, ", ") != want {
 			t.Errorf("waits are %q", waits)
+		}
+	})
+}
+
+// A server may use all the time that a rule gives it, so the last attempt is not before its end.
+func TestLastAttemptAtDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var last time.Duration
+		opts := conform.Options{Dial: func(context.Context, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			return here, there.Close()
+		}}
+		runWith(t.Context(), t, opts, check("polls", func(t *conform.ServerT) {
+			for range t.Attempts("nothing", time.Second) {
+				last = t.Clock()
+			}
+		}))
+		if last != time.Second {
+			t.Errorf("the last attempt was after %v", last)
 		}
 	})
 }

@@ -25,6 +25,7 @@ type T struct {
 	log     *record.Log
 	token   string
 	waits   atomic.Pointer[string] // what the check waits for
+	polling atomic.Bool            // see [T.Attempts]
 	readers sync.WaitGroup
 	habits  []Overlooked
 	learned func(check string) string
@@ -80,6 +81,24 @@ func (t *T) Pause(d time.Duration) {
 	case <-timer.C:
 	case <-t.ctx.Done():
 		t.stopIfInterrupted()
+	}
+}
+
+// Poll is the pause between two attempts. It is long enough for messages not to be spam.
+const Poll = 150 * time.Millisecond
+
+// Attempts yields until this much time has passed, with a pause after each attempt. The last one
+// begins when the time is over, because a server may use all of it. Meanwhile, the progress says that
+// the check waits for goal.
+func (t *T) Attempts(goal string, within time.Duration) func(yield func() bool) {
+	return func(yield func() bool) {
+		t.waitsFor("%s, at most %v", goal, within.Round(time.Second))
+		t.polling.Store(true)
+		defer t.polling.Store(false)
+		end := t.Clock() + within
+		for began := t.Clock(); yield() && began < end; began = t.Clock() {
+			t.Let(min(Poll, end-t.Clock()))
+		}
 	}
 }
 
@@ -179,8 +198,11 @@ func (t *T) stopIfInterrupted() {
 	}
 }
 
-// waitsFor records what the check waits for from here on.
+// waitsFor records what the check waits for from here on, unless that is a step of [T.Attempts].
 func (t *T) waitsFor(format string, args ...any) {
+	if t.polling.Load() {
+		return
+	}
 	what := fmt.Sprintf(format, args...)
 	t.waits.Store(&what)
 }

@@ -302,7 +302,7 @@ func memberBeforeSpeaking(t *conform.ServerT) {
 	alice := room(t, "alice")[0]
 	t.Note("Bob connects and sends nothing. Alice publishes messages until one reaches him.")
 	bob := t.Dial("bob")
-	for range int(t.Timeout()/poll)/2 + 1 {
+	for range int(t.Timeout()/conform.Poll)/2 + 1 {
 		if reaches(t, alice, bob) {
 			bob.Ignore()
 			return
@@ -320,10 +320,10 @@ func memberBeforeSpeaking(t *conform.ServerT) {
 
 // reaches reports whether a message from alice reaches bob soon.
 func reaches(t *conform.ServerT, alice, bob *conform.Peer) bool {
-	t.Pause(poll)
+	t.Pause(conform.Poll)
 	sent := t.Text("hello, new one")
 	publish(t, alice, sent)
-	line, ok := bob.Line(poll)
+	line, ok := bob.Line(conform.Poll)
 	if ok && !publicMessage(sent).Is(line) {
 		t.Skip("it requires public messages, but this came instead: %s; see msg-reaches-others", conform.Quote(line+"\n"))
 	}

@@ -87,7 +87,7 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 func takes(t *conform.ServerT, p *conform.Peer, name string, within time.Duration) {
 	either := conform.Matching("loginok|loginerr .*", conform.Quote("loginok\n")+", after some attempts")
 	got := ""
-	for range again(t, within) {
+	for range t.Attempts("the name to be free", within) {
 		p.Send("login " + name)
 		if got = p.Expect(either); got == "loginok" {
 			return

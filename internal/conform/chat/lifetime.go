@@ -211,7 +211,7 @@ func silentReaderDisconnected(t *conform.ServerT) {
 	alice := member(t, "alice")
 	silent := talkPastSilent(t, alice)
 	alice.PassOver(isMessage)
-	for range again(t, noticing) {
+	for range t.Attempts("the silent client to be disconnected", noticing) {
 		if !slices.Contains(namesAsked(alice), silent.Name) {
 			return
 		}

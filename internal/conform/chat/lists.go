@@ -161,7 +161,7 @@ func usersGone(t *conform.ServerT, leave func(*conform.Peer)) {
 		t.Skip("it requires a list that contains bob while he is connected: see the checks of P-55")
 	}
 	leave(bob)
-	for range again(t, afterLeaving(t)) {
+	for range t.Attempts("bob to leave the list", afterLeaving(t)) {
 		if !slices.Contains(namesAsked(alice), bob.Name) {
 			return
 		}

@@ -271,7 +271,7 @@ func overflow(t *conform.ServerT, alice *conform.Peer, attempt int) (published, 
 		if attempt > 1 && published <= outboxMost && published+round > outboxMost {
 			patience = afterLeaving(t) // the list may be late (P-11)
 		}
-		for range again(t, patience) {
+		for range t.Attempts("the silent client to be disconnected", patience) {
 			if !slices.Contains(namesAsked(alice), reader.Name) {
 				gone, arrived := time.Now(), 0
 				reader.Read()
@@ -295,7 +295,7 @@ func writeTimeout(t *conform.ServerT) {
 	reader := t.DialUnread("stalled", nil)
 	reader.Send("sync", "login "+reader.Name) // the messages of other checks go to its inbox
 	isGone := func() bool { return !slices.Contains(namesAsked(alice), reader.Name) }
-	for range again(t, t.Timeout()) {
+	for range t.Attempts("the login of the stalled client", t.Timeout()) {
 		if !isGone() {
 			break
 		}
@@ -307,7 +307,7 @@ func writeTimeout(t *conform.ServerT) {
 	expected := fmt.Sprintf("%s to stay in `users` for %v, and to be gone after %v", reader.Name, stalling, noticing)
 	began, counted := time.Now(), t.Clock()
 	reader.TrySend(strings.Repeat(fence+"\n", commands)) // the server stops reading, as P-71(a) says
-	for range again(t, patience-(t.Clock()-counted)) {
+	for range t.Attempts("the stalled client to be disconnected", patience-(t.Clock()-counted)) {
 		if !isGone() {
 			continue
 		}

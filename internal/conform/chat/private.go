@@ -300,9 +300,6 @@ func privmsgAfterRename(t *conform.ServerT) {
 	alice.ExpectLine("msgok 1")
 }
 
-// poll is the pause between two attempts. It is long enough for messages not to be spam.
-const poll = 150 * time.Millisecond
-
 // afterLeaving is how long a server may take to notice that a client has closed its
 // connection (P-11).
 func afterLeaving(t *conform.ServerT) time.Duration {
@@ -312,24 +309,13 @@ func afterLeaving(t *conform.ServerT) time.Duration {
 	return time.Second
 }
 
-// again yields until this much time has passed, with a pause after each round. The last round
-// begins when the time is over, because a server may use all of it.
-func again(t *conform.ServerT, within time.Duration) func(yield func() bool) {
-	return func(yield func() bool) {
-		end := t.Clock() + within
-		for began := t.Clock(); yield() && began < end; began = t.Clock() {
-			t.Let(min(poll, end-t.Clock()))
-		}
-	}
-}
-
 func privmsgToOneWhoLeft(t *conform.ServerT) {
 	peers := members(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage) // notices of his departure, for example
 	bob.Close()
 	got := ""
-	for range again(t, afterLeaving(t)) {
+	for range t.Attempts("a message to bob to be refused", afterLeaving(t)) {
 		alice.Send(privmsg(bob.Name, t.Text("are you there?")))
 		if got = answer(t, alice); got == incorrectRecipient {
 			return

@@ -21,6 +21,3 @@ func Commanded() []*conform.Check {
 
 // WhyMerged is for tests of causes.
 var WhyMerged = whyMerged
-
-// Again is for tests of deadlines.
-var Again = again

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"parley/internal/conform"
@@ -155,21 +154,3 @@ func runAlone(t *testing.T, id string, opts conform.Options) *conform.Result {
 	t.Fatalf("unknown check %s", id)
 	return nil
 }
-
-// A server may use all the time that a rule gives it, so the last attempt is not before its end.
-func TestLastAttemptAtDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var last time.Duration
-		check := &conform.Check{ID: "again", Target: conform.Server, TestServer: func(t *conform.ServerT) {
-			for range chat.Again(t, time.Second) {
-				last = t.Clock()
-			}
-		}}
-		_, _ = conform.Run(t.Context(), conform.Server, []*conform.Check{check}, conform.Options{Dial: noServer})
-		if last != time.Second {
-			t.Errorf("the last attempt was after %v", last)
-		}
-	})
-}
-
-func noServer(context.Context, string) (net.Conn, error) { return nil, net.ErrClosed }
