@@ -121,7 +121,11 @@ func (l *link) begin() (err error) {
 		return context.Cause(l.ctx)
 	}
 	late.Stop()
-	if l.catchUp() != nil || l.enter() != nil {
+	if l.catchUp() != nil {
+		return context.Cause(l.ctx)
+	}
+	l.every(Patience/4, l.checkMessages) // not earlier, because a backlog may take longer
+	if l.enter() != nil {
 		return context.Cause(l.ctx)
 	}
 	return nil
@@ -166,8 +170,8 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 			for e := range entries {
 				newest, backlog := l.applyAll(e, entries, apply)
 				from = newest.Sequence + 1
-				if d := p.pause(time.Now(), newest.Time, backlog); d > 0 {
-					l.pause(d)
+				if d := p.pause(time.Now(), newest.Time, backlog); d > 0 && !l.pause(d) {
+					return // the next link delivers the rest at its pace
 				}
 			}
 		}
@@ -221,12 +225,10 @@ func (l *link) every(d time.Duration, do func() error) {
 	})
 }
 
-// watch renews the lease, checks that NATS still delivers messages, and ends the link when no
-// server can be reached.
+// watch renews the lease, and ends the link when no server can be reached.
 func (l *link) watch() {
 	opts := &l.room.opts
 	l.every(opts.Lease*3/10, l.lease)
-	l.every(Patience/4, l.checkMessages)
 	var lost time.Time // since when no server can be reached, at least; else zero
 	l.every(opts.Grace/8, func() error {
 		switch {

@@ -191,6 +191,27 @@ func TestPrivateMessageToANewName(t *testing.T) {
 	}
 }
 
+// A node may need longer for its backlog than it waits for NATS, as long as it makes progress.
+//
+// Rules: P-71
+func TestLongBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChat(nil)
+		c.troubled = true
+		c.nats.change(func() { c.nats.cut["two"] = true })
+		for i := range 10_000 { // each takes 2.5 ms on its way to a node
+			c.nats.change(func() { _, _ = c.nats.add(cluster.Messages, cluster.Entry{ID: strconv.Itoa(i)}) })
+			pass(5 * time.Millisecond)
+		}
+		c.nats.change(func() { c.nats.cut["two"], c.nats.asked["follow two"] = false, 0 })
+		pass(time.Minute)
+		if n, err := c.nats.asked["follow two"], c.nodes[1].cluster.Partitioned(); n != 2 || err != nil {
+			t.Errorf("it has begun to follow a log %d times, want once for each; partitioned: %v", n, err)
+		}
+		c.rest()
+	})
+}
+
 // fail notes the first rule that is broken. The lock is held.
 func (c *chat) fail(rule, format string, args ...any) {
 	if c.broke == nil {
