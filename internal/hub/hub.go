@@ -34,7 +34,11 @@ type Member struct {
 	to    Recipient
 	name  string
 	gone  bool // has left
+	deaf  bool // see [Member.Deafen]
 }
+
+// Deafen makes private messages to m fail, because nothing can be sent to it any more (P-11).
+func (m *Member) Deafen() { m.deaf = true }
 
 // Hub is one public room. The zero value is not ready: use [New].
 type Hub struct {
@@ -139,7 +143,7 @@ func (h *Hub) Publish(from *Member, b *Block) (n int) {
 // block's time must be set. The only error is [ErrNoRecipient].
 func (h *Hub) Whisper(name string, b *Block) error {
 	m := h.names[name]
-	if m == nil {
+	if m == nil || m.deaf {
 		return ErrNoRecipient
 	}
 	b.alone = true

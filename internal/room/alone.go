@@ -39,8 +39,13 @@ func (r *Alone) outside() *Outside { return &r.out }
 // drop does nothing: here a member leaves without waiting.
 func (*Alone) drop(*Member) {}
 
-// broken ends the wait for a list that nobody gets.
-func (*Alone) broken(m *Member) { m.list(func() []byte { return nil }) }
+// broken ends private messages to m, and its wait for a list that nobody gets.
+func (*Alone) broken(m *Member) {
+	if m.in != nil {
+		m.in.Deafen()
+	}
+	m.list(func() []byte { return nil })
+}
 
 // list replies with the list of users, if m still waits for it.
 func (m *Member) list(users func() []byte) {
@@ -89,8 +94,8 @@ func (r *Alone) publish(m *Member, a session.Ask) (reply session.Reply) {
 	return reply
 }
 
-// Settled reports to senders whether their messages up to an ID are on disk. It
-// is called in the order of the IDs, from any goroutine.
+// Settled reports to senders whether their messages up to an ID are on disk. Only
+// the first report about a message counts. Any goroutine may call it.
 func (r *Alone) Settled(upTo int64, stored bool) {
 	r.out.Post(func() {
 		for len(r.waiting) > 0 && r.waiting[0].id <= upTo {

@@ -138,3 +138,25 @@ func TestLostListIsNotAwaited(t *testing.T) {
 		turn()
 	}
 }
+
+// A write may fail while a busy loop has not read the last lines yet. They still take effect.
+// Meanwhile, nobody gets msgok for a private message to their sender.
+//
+// Rules: P-11, P-90
+func TestLinesBeforeACloseWaitForTheLoop(t *testing.T) {
+	now := time.Unix(0, 0)
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(past))
+	var amy, bob room.Member
+	amy.Join(r, conn{}, opts, new(session.Stats))
+	bob.Join(r, conn{}, opts, new(session.Stats))
+	amy.Broken(now)
+	amy.Probe()
+	amy.Timeout(now.Add(5 * time.Second))
+	bob.Receive(now, []byte("login bob\nprivmsg Anonymous1 wait\n"))
+	amy.Receive(now, []byte("msg bye\n"))
+	got := bytes.Join(bob.Output(make([][]byte, 0, 10)), nil)
+	if want := "loginok\n" + proto.MsgNoRecipient + "msg Anonymous1 bye\n"; string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -2,6 +2,7 @@ package room_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -170,12 +171,12 @@ func (s *slow) Skip(*hub.Member)                { s.skipped = true }
 func (*slow) Leave(_ *hub.Member, reply func()) { reply() }
 
 // closedEarly returns a member that has closed in order while its messages wait for the cluster.
-func closedEarly(now time.Time, memory *session.Memory) (*room.Member, *slow) {
+func closedEarly(now time.Time, memory *session.Memory, rest string) (*room.Member, *slow) {
 	m, s := new(room.Member), new(slow)
 	opts := &session.Options{Limits: session.Limits{MaxLine: 100, Memory: memory}}
 	m.Join(room.NewTogether(room.Outside{Now: func() time.Time { return now }}, s, nil), conn{}, opts, new(session.Stats))
 	m.Receive(now, []byte("msg one\n"))
-	m.Receive(now, []byte("msg two\n"))
+	m.Receive(now, []byte(rest))
 	m.Broken(now)
 	m.EOF(now)
 	return m, s
@@ -187,7 +188,7 @@ func closedEarly(now time.Time, memory *session.Memory) (*room.Member, *slow) {
 // Rules: P-11, P-74, P-90
 func TestLinesBeforeACloseWaitForTheCluster(t *testing.T) {
 	now, memory := time.Unix(0, 0), session.NewMemory(1<<20, nil)
-	m, s := closedEarly(now, memory)
+	m, s := closedEarly(now, memory, "msg two\n")
 	if m.Timeout(now.Add(15 * time.Second)); s.dropped || !s.skipped || memory.Held() == 0 {
 		t.Fatalf("dropped: %v, skipped: %v, %d bytes count", s.dropped, s.skipped, memory.Held())
 	}
@@ -204,8 +205,24 @@ func TestLinesBeforeACloseWaitForTheCluster(t *testing.T) {
 // Rules: P-11
 func TestLinesBeforeACloseHaveADeadline(t *testing.T) {
 	now := time.Unix(0, 0)
-	m, s := closedEarly(now, nil)
+	m, s := closedEarly(now, nil, "msg two\n")
 	if m.Timeout(now.Add(20 * time.Second)); !s.dropped || m.State() != session.Gone {
 		t.Errorf("dropped: %v, state %v", s.dropped, m.State())
+	}
+}
+
+// That time is for waiting. A client that has gone cannot make the cluster work for so long.
+//
+// Rules: P-11, P-71
+func TestLinesBeforeACloseAreFew(t *testing.T) {
+	now := time.Unix(0, 0)
+	m, s := closedEarly(now, nil, strings.Repeat("msg more\nasync\n", 100))
+	for i := 0; i < len(s.replies) && m.State() != session.Gone; i++ {
+		s.replies[i]()
+		m.Proceed(now)
+		m.Timeout(now.Add(time.Second))
+	}
+	if len(s.replies) > 20 {
+		t.Errorf("the cluster has got %d requests", len(s.replies))
 	}
 }

@@ -34,9 +34,12 @@ const (
 	// lastWords is how long a connection is still read after writing to it has failed.
 	// Its peer may have sent something before it left (P-11).
 	lastWords = time.Second / 2
-	// lastLines replaces lastWords once the stream has ended in order, because its lines must take
-	// effect (P-10, P-90). It is longer than a node waits for NATS.
+	// lastLines replaces lastWords once the end of the stream has arrived, because its lines must take
+	// effect (P-10, P-90). They may wait for a busy loop. It is longer than a node waits for NATS.
 	lastLines = 20 * time.Second
+	// lastTurns is how many reads and replies get that time. It is for waiting, not for thousands
+	// of logins.
+	lastTurns = 16
 )
 
 // Handler handles the lines of a [Life].
@@ -61,11 +64,13 @@ type Life struct {
 	state    State
 	reason   Reason
 	eof      bool // the peer has sent EOF
+	ends     bool // its EOF has arrived, perhaps behind unread input
 	leaving  bool // Depart was called
 	left     bool // the session is no longer a member
 	broken   bool // sending has failed
 	stopping bool
 	locked   bool // the peer still owes a token, and is not a member
+	late     int  // number of turns since sending has failed
 	handled  int  // number of lines
 
 	lines proto.Splitter
@@ -168,6 +173,7 @@ func (l *Life) EOF(now time.Time) {
 // Probe reports that EOF has arrived, perhaps behind unread input. Only a write can tell a close from a
 // half-close (P-10, P-11). So Probe finds something to send even if all output waits for the disk.
 func (l *Life) Probe() {
+	l.ends = true
 	if (l.state == Full || l.state == Asking) && !l.leaving && !l.out.empty() {
 		l.out.foretell()
 	}
@@ -283,7 +289,7 @@ func (l *Life) due() (at time.Time, r Reason) {
 		return l.since.Add(linger), Left
 	case l.state == Gone:
 		return at, r
-	case l.broken && l.eof && !l.leaving:
+	case l.broken && (l.eof || l.ends && l.Reads()) && !l.leaving && l.late <= lastTurns:
 		return l.since.Add(lastLines), Lost
 	case l.broken:
 		return l.since.Add(lastWords), Lost
@@ -327,6 +333,9 @@ func (l *Life) Waiting() []byte {
 
 // Proceed handles received lines until one has to wait.
 func (l *Life) Proceed(now time.Time) {
+	if l.broken {
+		l.late++
+	}
 	for l.state == Open {
 		if l.out.waiting > backlog && l.lines.HasLine() {
 			l.full(now)
