@@ -76,6 +76,9 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err := claim(opts.Results, all); err != nil {
 		return nil, err
 	}
+	if err := opts.checkHidden(); err != nil {
+		return nil, err
+	}
 	class.Ignored = ignored
 	switch {
 	case !opts.Sandbox:
@@ -157,6 +160,29 @@ func claim(folder string, students []string) error {
 		return fmt.Errorf("the reports would replace other files in %s; choose another folder with --results", folder)
 	}
 	return cmp.Or(os.MkdirAll(folder, 0o755), os.WriteFile(filepath.Join(folder, markFile), nil, 0o644))
+}
+
+// checkHidden returns an error if the sandbox would show the class or its grades.
+func (o *Options) checkHidden() error {
+	if !o.Sandbox {
+		return nil
+	}
+	for _, secret := range []string{o.Folder, o.Results} {
+		for _, visible := range slices.Concat(system, o.Read) {
+			if isWithin(secret, visible) {
+				return fmt.Errorf("submissions could read %s, because the sandbox shows %s; move it to another place", secret, visible)
+			}
+		}
+	}
+	return nil
+}
+
+// isWithin reports whether a path leads into a folder, through whatever links.
+func isWithin(path, folder string) bool {
+	path, _ = filepath.EvalSymlinks(path)
+	folder, _ = filepath.EvalSymlinks(folder) // empty if it does not exist
+	rest, err := filepath.Rel(folder, path)
+	return err == nil && filepath.IsLocal(rest)
 }
 
 // parts returns the parts that count, which are the same for all students. Unless the course names

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -292,5 +293,47 @@ func TestBuildLeavesAProcess(t *testing.T) {
 	submit(t, opts.Folder+"/alice", "project.toml", runs+"build = 'while echo; do sleep 1; done &'", "report.json", report(conform.Passed, ""))
 	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
 		t.Errorf("%+v, %v", class, err)
+	}
+}
+
+// Without a sandbox, a process that one build has left could hold the port of all later students.
+func TestBuildLeavesNoProcess(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs a shell")
+	}
+	opts, _ := options(t)
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	if err := exec.Command("mkfifo", pipe).Run(); err != nil {
+		t.Fatal(err)
+	}
+	submit(t, filepath.Join(opts.Folder, "alice"), "project.toml", runs+"build = 'sh build.sh'\n",
+		"build.sh", "exec >"+pipe+" 2>&1; (sleep 20; echo left) &", "report.json", report(conform.Passed, ""))
+	printed := make(chan []byte)
+	go func() {
+		text, _ := os.ReadFile(pipe) // it ends with the last process
+		printed <- text
+	}()
+	if _, err := grade.Run(t.Context(), opts); err != nil {
+		t.Fatal(err)
+	}
+	if text := <-printed; len(text) > 0 {
+		t.Errorf("the build has printed %q", text)
+	}
+}
+
+// A sandbox shows some folders as a whole. No submission and no grade may be in them.
+func TestClassInAVisibleFolder(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, filepath.Join(opts.Folder, "alice"), "project.toml", runs)
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(opts.Folder, link); err != nil {
+		t.Skip("NOT RUN:", err)
+	}
+	opts.Sandbox = true
+	for _, visible := range []string{opts.Folder, link, filepath.Dir(opts.Results)} {
+		opts.Read = []string{visible}
+		if _, err := grade.Run(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "could read") {
+			t.Errorf("with %s: %v", visible, err)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"parley/internal/conform"
+	"parley/internal/conform/drive"
 	"parley/internal/course"
 )
 
@@ -132,7 +133,7 @@ func (j *Job) run(ctx context.Context, box *box, line string) (string, error) {
 	var output tail
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.WaitDelay = time.Second // a process that it has left may keep the output open
-	err := cmd.Run()
+	err := drive.Run(cmd)
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil
 	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -159,6 +160,10 @@ func (t *tail) String() string {
 
 // insideHome is where a program in a sandbox sees its copy of the submission.
 const insideHome = "/home/student"
+
+// system has the folders with programs and their settings. Nothing else is visible in the
+// sandbox: no other submission, no home folder, no socket of a service.
+var system = []string{"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/etc", "/opt", "/nix"}
 
 // box is where the program runs.
 type box struct {

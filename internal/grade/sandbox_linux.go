@@ -148,10 +148,6 @@ func (b *box) giveAway(folder string) error {
 	})
 }
 
-// system has the folders with programs and their settings. Nothing else is visible in the
-// sandbox: no other submission, no home folder, no socket of a service.
-var system = []string{"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/etc", "/opt", "/nix"}
-
 // parents creates the folders above a folder. Otherwise only root may enter them.
 func parents(folder string) (words []string) {
 	for folder = filepath.Dir(folder); folder != "/"; folder = filepath.Dir(folder) {

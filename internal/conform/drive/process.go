@@ -21,6 +21,17 @@ const (
 	typing = 10 * time.Second
 )
 
+// Run is [exec.Cmd.Run], but it kills all processes that the command has left.
+func Run(cmd *exec.Cmd) error {
+	cmd.Env = cmd.Environ()
+	f := newFamily(cmd, false)
+	if err := f.start(); err != nil {
+		return err
+	}
+	defer f.sweep()
+	return cmd.Wait()
+}
+
 // process is a running program with all its descendants.
 type process struct {
 	cmd     *exec.Cmd
