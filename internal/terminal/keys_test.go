@@ -59,6 +59,8 @@ func TestUnmarked(t *testing.T) {
 		"a\r/quit\r,,,,,,\r,b": `a"\r/quit\r"` + "\rb",
 		"a\ré\x7f/b\r\x7f":     `a"\r/b\r"`,
 		"a\rb\rc d\x15/e\r":    `a"\rb\r/e\r"`,
+		"a\r\x1b[31mb\r":       `a"\rb\r"`,
+		"a\r\x1b[A":            "a\r\x1b[A",
 		"a\rb c \x17d\r\x17":   `a"\rb d\r"`,
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -3,6 +3,7 @@ package terminal
 import (
 	"bytes"
 	"io"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -46,7 +47,7 @@ func (u unmarked) next() (string, error) {
 	var paste []byte
 	// Only fast keys prolong the paste. So it ends soon if a user has typed ahead, and goes on.
 	for last, end := time.Now(), time.Now().Add(PasteGap); u.arrives(time.Until(end)); last = time.Now() {
-		if next, _ := u.in.Peek(1); len(paste) == 0 && !isText(string(next)) {
+		if len(paste) == 0 && !u.textFollows() {
 			break
 		}
 		if key, _ := u.key(); isText(key) { // arrives has excluded an error
@@ -62,6 +63,16 @@ func (u unmarked) next() (string, error) {
 		return u.hold("\r" + string(paste)), nil
 	}
 	return enter, nil
+}
+
+// colour matches the codes with which copied output of a program may begin. No key sends them.
+var colour = regexp.MustCompile(`^\x1b\[[0-9;:]*[mK]`)
+
+// textFollows reports whether the input that has arrived begins like a pasted text.
+func (u unmarked) textFollows() bool {
+	next, _ := u.in.Peek(1)
+	all, _ := u.in.Peek(u.in.Buffered())
+	return isText(string(next)) || colour.Match(all)
 }
 
 // erase applies a key that deletes within the last line. A user who has typed ahead would
