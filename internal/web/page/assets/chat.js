@@ -315,7 +315,7 @@ export class Chat {
     const end = c.messages.length - count;
     if (c.name !== room && count > 0) c.messages[end].gap = true; // private messages cannot load again
     c.messages = c.messages.filter((m, i) => i >= end || m.state !== "sent");
-    if (c.firstNew && !c.messages.includes(c.firstNew)) c.firstNew = c.messages.find((m) => m.id > 0) ?? null;
+    if (c.firstNew && !c.messages.includes(c.firstNew)) c.firstNew = c.messages.find((m) => c.unread > 0 && m.id > 0) ?? null;
     c.complete = c.name !== room;
   }
 

@@ -316,6 +316,15 @@ test("at the end the room is truncated, and older messages load again", async ()
   await settle();
 });
 
+test("a mark of new messages that were read goes away with its message", async () => {
+  await greet(["history 0"]);
+  chat.setSeen(false);
+  await socket.receive(line(1, "bob", "new"));
+  chat.setSeen(true);
+  await socket.receive(...Array.from({ length: 1001 }, (_, i) => line(i + 2, "bob", `${i}`)));
+  assert.equal(chat.room.firstNew, null);
+});
+
 test("the room is truncated while the page is hidden, but refused messages stay", async () => {
   await greet(["history 0"]);
   session.send(chat.room, "too much");
