@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -31,6 +32,7 @@ func patienceWith(m *zoo.Mistake) time.Duration {
 // Each mistake is found by the check for it. The check comes first in the report, with
 // the broken rule.
 func TestMistakes(t *testing.T) {
+	var alone sync.RWMutex
 	for _, m := range zoo.All() {
 		t.Run(m.Name, func(t *testing.T) {
 			t.Parallel()
@@ -38,10 +40,15 @@ func TestMistakes(t *testing.T) {
 			if slices.Contains(timed, m.Rule) {
 				opts.SpamBlock = patientBlock
 			}
-			report := run(t, m, opts)
-			// A busy machine may hide a wrong time or a race.
-			for retries := 2; retries > 0 && len(failures(report)) == 0; retries-- {
-				report = run(t, m, opts)
+			runWith := func(lock sync.Locker) *conform.Report {
+				lock.Lock()
+				defer lock.Unlock()
+				return run(t, m, opts)
+			}
+			report := runWith(alone.RLocker())
+			// A busy machine may hide a wrong time or a race, and the other runs are most of its load.
+			for retries := 3; retries > 0 && len(failures(report)) == 0; retries-- {
+				report = runWith(&alone)
 			}
 			nameTrueCauses(t, m, report)
 			failed := failures(report)
