@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -15,7 +16,9 @@ import (
 )
 
 //go:embed schema.sql
-var schema string
+var schemaTemplate string
+
+func schema() string { return strings.Replace(schemaTemplate, "{symbols}", newerSymbols(), 1) }
 
 // Values that the schema sets with pragmas: the program that owns the file, and its
 // version.
@@ -126,7 +129,7 @@ func (f *file) prepare() error {
 		return err
 	}
 	if isNew {
-		if err := f.change(schema); err != nil {
+		if err := f.change(schema()); err != nil {
 			return err
 		}
 	}

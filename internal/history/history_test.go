@@ -253,7 +253,10 @@ func TestFilesOfOthers(t *testing.T) {
 // Rules: X-10
 func TestSearch(t *testing.T) {
 	m := open(t, history.Options{File: filepath.Join(t.TempDir(), "said.db")})
-	texts := []string{"the quick fox", "Fox and hound, quick!", "c++ is AND or NOT", `he said "fox"`, "æøå Ærlig", "quick"}
+	texts := []string{
+		"the quick fox", "Fox and hound, quick!", "c++ is AND or NOT", `he said "fox"`, "æøå Ærlig", "quick",
+		"thanks🙂", "🤣pay 500₽", "⚠️ hotel",
+	}
 	m.say(texts...).Stored()
 	for words, want := range map[string]string{
 		"fox quick":       "1 0",
@@ -266,6 +269,9 @@ func TestSearch(t *testing.T) {
 		"ærlig":           "4",
 		"!?":              "",
 		"fox* NEAR quick": "",
+		"thanks":          "6",
+		"pay 500":         "7",
+		"⚠️ hotel":        "8",
 	} {
 		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest(), func() {})
 		if err != nil {

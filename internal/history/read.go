@@ -127,6 +127,9 @@ func phrasesOf(words string) []string {
 	var quoted []string
 	left := maxWords
 	for word := range strings.FieldsFuncSeq(words, func(r rune) bool { return !isWord(r) }) {
+		if strings.TrimFunc(word, unicode.IsMark) == "" { // such as the one that colours an emoji
+			continue
+		}
 		word, parts := firstParts(word, left)
 		if word = `"` + word + `"`; !slices.Contains(quoted, word) {
 			quoted = append(quoted, word)
@@ -160,6 +163,18 @@ var formerMarks = &unicode.RangeTable{R16: []unicode.Range16{
 	{Lo: 0x19b0, Hi: 0x19c0, Stride: 1}, {Lo: 0x19c8, Hi: 0x19c9, Stride: 1}, {Lo: 0x1cf2, Hi: 0x1cf3, Stride: 1},
 }}
 
+// newerSymbols returns the characters of the blocks to which Unicode has added emoji, currency signs
+// and marks of direction since version 6.1.
+func newerSymbols() string {
+	var all []rune
+	for _, block := range [][2]rune{{0x2066, 0x2069}, {0x20ba, 0x20cf}, {0x23f4, 0x23ff}, {0x1f321, 0x1f6ff}, {0x1f7e0, 0x1f7ff}, {0x1f900, 0x1faff}} {
+		for r := block[0]; r <= block[1]; r++ {
+			all = append(all, r)
+		}
+	}
+	return string(all)
+}
+
 // isWord reports whether unicode61 takes a rune for a part of a word. Marks are, behind a
 // letter.
 func isWord(r rune) bool {
@@ -188,7 +203,7 @@ func searchGroup(ctx context.Context, batches []*batch, words string, newest int
 	db.SetMaxOpenConns(1) // another one would have another memory
 	f := &file{read: db, write: db}
 	err = f.try(func(tx *sql.Tx) error {
-		if _, err := tx.Exec(schema); err != nil {
+		if _, err := tx.Exec(schema()); err != nil {
 			return err
 		}
 		return insert(ctx, tx, batches)

@@ -11,7 +11,8 @@ CREATE TABLE message (
 CREATE INDEX message_sender ON message (sender);
 
 -- Words of the texts. Content is taken from message, so a text is in the file once.
-CREATE VIRTUAL TABLE word USING fts5 (text, content = 'message', content_rowid = 'id', tokenize = 'unicode61');
+-- The tokenizer takes characters that are newer than Unicode 6.1 for letters, so it gets a list of newer symbols.
+CREATE VIRTUAL TABLE word USING fts5 (text, content = 'message', content_rowid = 'id', tokenize = "unicode61 separators '{symbols}'");
 CREATE TRIGGER message_said AFTER INSERT ON message BEGIN
 	INSERT INTO word (rowid, text) VALUES (new.id, new.text);
 END;
