@@ -31,6 +31,9 @@ type Options struct {
 	// IDs. It gets the newest ID, whether the group is on disk, and how long that took.
 	// Messages that [Log.Append] refused do not count.
 	Committed func(upTo int64, kept bool, took time.Duration)
+	// Overdue, if not nil, gets the newest ID that has waited so long for the disk that its
+	// sender must wait no longer. Committed still follows.
+	Overdue func(upTo int64)
 
 	logLimit int64         // default [logLimit], less in tests
 	ranked   int           // default [maxRanked], less in tests
@@ -112,6 +115,9 @@ func Open(opts Options) (*Log, error) {
 	l.running.Go(l.tendIndex)
 	l.running.Go(l.tendLog)
 	l.running.Go(l.tendMessages)
+	if opts.Overdue != nil {
+		l.running.Go(l.reportOverdue)
+	}
 	if opts.Backup != "" {
 		l.running.Go(l.backUp)
 	}

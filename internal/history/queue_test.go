@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -151,6 +152,30 @@ func TestMessagesWaitForALockedFileTogether(t *testing.T) {
 		}
 		if unlock(); !receipts[2].Stored() {
 			t.Error("the last one is not stored")
+		}
+	})
+}
+
+// A sender gets its answer before a client gives up on the server, and so loses the messages
+// behind that answer. The message is stored all the same.
+//
+// Rules: X-4
+func TestSendersStopWaitingForALockedFile(t *testing.T) {
+	file := newFile(t)
+	synctest.Test(t, func(t *testing.T) {
+		var overdue atomic.Int64
+		m := open(t, history.Options{File: file, Overdue: overdue.Store}.WithRetry(100*time.Millisecond))
+		unlock := lockFile(t, file)
+		first, _, _ := m.h.Append([]byte("msg bob one\n"), 1)
+		time.Sleep(4 * time.Second) //nolint:forbidigo // in a synctest bubble
+		m.h.Append([]byte("msg bob two\n"), 1)
+		time.Sleep(5 * time.Second) //nolint:forbidigo // in a synctest bubble
+		if got := overdue.Load(); got != first.ID {
+			t.Errorf("overdue up to %d, want %d", got, first.ID)
+		}
+		unlock()
+		if m.h.Close(t.Context()); m.h.Disk().Stored != 2 {
+			t.Errorf("%+v", m.h.Disk())
 		}
 	})
 }

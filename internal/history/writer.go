@@ -19,6 +19,9 @@ const (
 	// maxWaiting bounds the queue in messages. Short ones take SQLite longer than their size
 	// suggests, and a sender with stamps waits for all messages before its own.
 	maxWaiting = 20_000
+	// senderTime is how long a sender waits for the disk. Messages to it wait behind its answer, and
+	// would be lost if its client gave up, which ours do after 10 s.
+	senderTime = 7 * time.Second
 	// closeTime is how long a stop goes on writing at least.
 	closeTime = time.Second
 	// retryEvery is how often a server tries to write again after a failure.
@@ -65,6 +68,28 @@ func (l *Log) run() {
 			return
 		}
 	}
+}
+
+// reportOverdue calls [Options.Overdue]. The writer cannot, because the disk may block it.
+func (l *Log) reportOverdue() {
+	l.repeat(time.Second, func() {
+		if upTo := l.overdue(); upTo > 0 {
+			l.opts.Overdue(upTo)
+		}
+	})
+}
+
+// overdue returns the newest ID that has waited for senderTime, or 0.
+func (l *Log) overdue() (upTo int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, b := range l.queue {
+		if time.Since(b.since) < senderTime {
+			break
+		}
+		upTo = b.last()
+	}
+	return upTo
 }
 
 // retry writes to the file if the last attempt failed. So an operator sees that a full disk

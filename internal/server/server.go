@@ -177,6 +177,7 @@ func (s *Server) openRoom(opts Options) (err error) {
 				}
 				alone.Settled(upTo, kept)
 			},
+			Overdue: func(upTo int64) { alone.Settled(upTo, false) },
 		})
 		return err
 	})
