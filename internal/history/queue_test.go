@@ -157,7 +157,7 @@ func TestMessagesWaitForALockedFileTogether(t *testing.T) {
 }
 
 // A sender gets its answer before a client gives up on the server, and so loses the messages
-// behind that answer. The message is stored all the same.
+// behind that answer. The message is still stored.
 //
 // Rules: X-4
 func TestSendersStopWaitingForALockedFile(t *testing.T) {
