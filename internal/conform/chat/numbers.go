@@ -61,35 +61,42 @@ var numbers = []*conform.Check{
 const joining = 100 * time.Millisecond
 
 func memberInTime(t *conform.ServerT) {
+	const inARow = 3 // one alone may connect just before the server looks for new clients
 	peers := room(t, "alice", "carol")
-	alice, carol := peers[0], peers[1]
 	t.Note("Bob connects and sends nothing. After %v, alice publishes a message: he must get it, and be in the list.", joining)
-	late := t.InTime(func(attempt int) string {
-		bob := t.Dial(fmt.Sprintf("bob%d", attempt))
-		bob.Ignore() // he gets the messages of the next attempt too
-		t.Let(joining)
-		text := t.Text("who is there?")
-		publish(t, alice, text)
-		var list []string
-		if t.Step() >= listFrom {
-			list = namesAsked(alice)
+	late := t.InTime(func(attempt int) (late string) {
+		for i := 1; i <= inARow && late == ""; i++ {
+			late = joinsLate(t, peers[0], peers[1], t.Dial(fmt.Sprintf("bob%d%d", attempt, i)))
 		}
-		heard := hears(t, bob)
-		own := t.Text("I am")
-		publish(t, bob, own)
-		heardPublicly(t, carol, text)
-		given := heardPublicly(t, carol, own)
-		switch {
-		case len(heard) == 0:
-			return "alice's message did not reach bob"
-		case list != nil && !slices.Contains(list, given):
-			return "bob was not in the list"
-		}
-		return ""
+		return late
 	})
 	if late != "" {
 		t.Fail(conform.MissingLine, fmt.Sprintf("bob to be a member %v after connecting", joining), "%s", late)
 	}
+}
+
+// joinsLate says how bob, who has just connected, is not a member in time, or returns "".
+func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
+	bob.Ignore() // he gets the messages to those after him too
+	t.Let(joining)
+	text := t.Text("who is there?")
+	publish(t, alice, text)
+	var list []string
+	if t.Step() >= listFrom {
+		list = namesAsked(alice)
+	}
+	heard := hears(t, bob)
+	own := t.Text("I am")
+	publish(t, bob, own)
+	heardPublicly(t, carol, text)
+	given := heardPublicly(t, carol, own)
+	switch {
+	case len(heard) == 0:
+		return "alice's message did not reach bob"
+	case list != nil && !slices.Contains(list, given):
+		return "bob was not in the list"
+	}
+	return ""
 }
 
 func endsInOrder(t *conform.ServerT) {

@@ -163,7 +163,7 @@ func (c *chat) join(conn net.Conn) *member {
 	}
 	m.locked = c.needsToken()
 	if c.has("joins-late") {
-		time.AfterFunc(lateJoin, func() { c.admit(m) })
+		time.AfterFunc(time.Until(time.Now().Truncate(lateJoin).Add(lateJoin)), func() { c.admit(m) })
 	} else if !m.locked || c.has("token-after-joining") {
 		c.members = append(c.members, m)
 	}
@@ -177,9 +177,9 @@ func (c *chat) join(conn net.Conn) *member {
 	return m
 }
 
-// lateJoin is when the flawed server makes a silent connection a member. P-12 allows 100
+// lateJoin is how often the flawed server makes silent connections members. P-12 allows 100
 // ms.
-const lateJoin = time.Second
+const lateJoin = time.Second / 2
 
 // admit makes a connection a member unless it is one or has left.
 func (c *chat) admit(m *member) {

@@ -111,7 +111,7 @@ var chatFlaws = []flaw{
 	{"users-of-yesterday", proto.P55, "users", "lists users as they were at the previous request"},
 
 	// Connections.
-	{"joins-late", proto.P12, "member-in-time", "makes a silent client a member only after a second"},
+	{"joins-late", proto.P12, "member-in-time", "makes silent clients members only twice a second"},
 	{"ends-late", proto.P15, "ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"closes-at-once", proto.P15, "ends-in-order", "closes a connection without reading data on its way"},
 	{"waits-for-a-tls-line", proto.P17, "browser-refused", "refuses a TLS handshake only after a newline"},
