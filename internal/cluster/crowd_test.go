@@ -170,14 +170,12 @@ func TestLoginOfADroppedMember(t *testing.T) {
 	}
 }
 
-// TestJoinAfterACrowd starts a node after tens of thousands of clients have connected and left. It
-// reads their names within the time that it has.
-func TestJoinAfterACrowd(t *testing.T) {
-	nats := startNATS(t, t.TempDir(), 0)
-	if err := open(t, nats, cluster.Options{Node: "one"}).Forget(20_000); err != nil {
-		t.Fatal(err)
+// With several patterns, NATS needs a minute for the names of 100,000 clients that have left. No
+// node could join after such a crowd.
+func TestNamesHaveOnePattern(t *testing.T) {
+	if got := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{}).Patterns(); len(got) != 1 {
+		t.Errorf("the patterns are %q", got)
 	}
-	open(t, nats, cluster.Options{Node: "two"})
 }
 
 // TestGivenNamesInUseAreSkipped has members of another node take the next given names. A new member

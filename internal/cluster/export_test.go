@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"encoding/json"
-	"strconv"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -86,21 +85,14 @@ func (r *Room) Inject(data []byte) {
 	}
 }
 
-// Forget puts names into the log of names that clients had for a moment: first a claim, then a
-// tombstone.
-func (r *Room) Forget(names int) error {
-	conn := r.remote().conn
-	for i := range 2 * names {
-		if err := conn.Publish(r.opts.subject(Names, "x"+strconv.Itoa(i/2)), nil); err != nil {
-			return err
-		}
-		if i%1000 == 0 { // on a busy machine, a longer queue would make the node's own requests late
-			if err := r.current().settleNames(); err != nil {
-				return err
-			}
+// Patterns returns the patterns with which nodes follow the log of names.
+func (r *Room) Patterns() (all []string) {
+	for c := range r.remote().streams[Names].ListConsumers(context.Background()).Info() {
+		if all = append(all, c.Config.FilterSubjects...); c.Config.FilterSubject != "" {
+			all = append(all, c.Config.FilterSubject)
 		}
 	}
-	return r.current().settleNames()
+	return all
 }
 
 // SendPrivate sends something to r's members that no node has sent.
