@@ -80,6 +80,7 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 	case session.Whisper:
 		r.cluster.Whisper(m.in, a.Name, a.Block, done)
 	case session.Users:
+		reply = r.abandonable(m, reply)
 		list := func(line []byte) { reply(session.Reply{Lines: line}) }
 		if m.knowsNames {
 			m.conn.InTurn(func() { r.cluster.Users(true, list) })
@@ -88,8 +89,21 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 		m.knowsNames = true
 		r.cluster.Users(false, list)
 	default: // Settle
+		reply = r.abandonable(m, reply)
 		r.settle(m, func() { done(nil) })
 	}
+}
+
+// abandonable lets drop end the wait for a reply that has no effect. Only the first reply counts.
+func (r *Together) abandonable(m *Member, reply func(session.Reply)) (once func(session.Reply)) {
+	once = func(got session.Reply) {
+		if first := reply; first != nil {
+			reply = nil // the cluster may hold once for long
+			first(got)
+		}
+	}
+	m.giveUp = func() { r.out.Post(func() { once(session.Reply{}) }) }
+	return once
 }
 
 // settle calls then once this node has all messages that m may know of.
@@ -124,12 +138,13 @@ func (r *Together) broken(m *Member) {
 	}
 }
 
-// drop ends deliveries to m, or its wait for a name. It leaves only after the cluster's last
-// reply, which may take long.
+// drop ends deliveries to m, and its wait for a name or an answer. It leaves only after the
+// cluster's last reply, which may take long.
 func (r *Together) drop(m *Member) {
 	if m.in != nil {
 		r.cluster.Drop(m.in)
-	} else if m.giveUp != nil {
+	}
+	if m.giveUp != nil {
 		m.giveUp()
 	}
 }

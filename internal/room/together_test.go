@@ -226,3 +226,34 @@ func TestLinesBeforeACloseAreFew(t *testing.T) {
 		t.Errorf("the cluster has got %d requests", len(s.replies))
 	}
 }
+
+// leaver is a cluster that notes a member's departure.
+type leaver struct {
+	nodes
+	left int
+}
+
+func (l *leaver) Leave(_ *hub.Member, reply func()) { l.left++; reply() }
+
+// A node that is behind takes long for users and inbox. They have no effect, so a client that has
+// gone does not keep its name for them.
+//
+// Rules: P-11
+func TestEndedMemberStopsWaitingForOtherNodes(t *testing.T) {
+	for _, line := range []string{"users\n", "inbox\n"} {
+		var m room.Member
+		var posted []func()
+		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
+		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Receive(time.Now(), []byte(line))
+		m.Lost(time.Now())
+		m.Closing()
+		for _, f := range posted {
+			f()
+		}
+		early := l.left
+		if l.replies[0](); early != 1 || l.left != 1 {
+			t.Errorf("%q: it has left %d times before the reply, and %d times in all", line, early, l.left)
+		}
+	}
+}
