@@ -295,3 +295,23 @@ func again(s *server, c *client) *client {
 	c.request("history 1", "history 1")
 	return c
 }
+
+// The browser looks for a font for each new character. A hundred messages without a repeated one
+// would leave the page blank for 14 s.
+func TestManyDifferentCharacters(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c, next := s.user("eve"), '\u4e00'
+	for range 12 {
+		text := make([]rune, 500)
+		for i := range text {
+			text[i] = next
+			next++
+		}
+		c.request("msg "+string(text), "msgok")
+	}
+	tb := s.open(1280, 800)
+	tb.wait(texts + `.length === 12`)
+	if got := get[int](tb, texts+`[0].length`); got != 100+len("Show all") {
+		t.Errorf("a message has %d characters, want 100 and a button", got)
+	}
+}

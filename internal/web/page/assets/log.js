@@ -24,6 +24,8 @@ const folded = 1000;
  */
 const foldedTogether = 200_000;
 const minFolded = 100;
+/** Beyond so many different characters, each gets only minFolded. The browser looks for a font for each one. */
+const maxDifferent = 5000;
 
 /** Older messages load when the user is this near to the top, in pixels. */
 const nearTop = 600;
@@ -32,6 +34,12 @@ const nearTop = 600;
 const maxDrawn = 1000;
 /** It draws another part of the conversation when the user is within this many messages of an edge. */
 const nearEdge = 150;
+
+/** Returns how many characters are visible of long messages that appear at once. @param {Message[]} long */
+function visibleOf(long) {
+  const share = Math.max(minFolded, Math.min(folded, foldedTogether / long.length));
+  return new Set(long.map((m) => m.text.slice(0, share)).join("")).size > maxDifferent ? minFolded : share;
+}
 
 export class LogView {
   /** @type {Map<Message, { element: HTMLElement, classes: string }>} */
@@ -228,7 +236,7 @@ export class LogView {
     const renamed = me !== this.#me;
     this.#me = me;
     const long = messages.filter((m) => m.text.length > minFolded && !this.#drawn.has(m));
-    const visible = Math.max(minFolded, Math.min(folded, foldedTogether / long.length));
+    const visible = visibleOf(long);
     let before = c.messages[start - 1] ?? null;
     for (const m of messages) {
       let known = this.#drawn.get(m);
