@@ -17,19 +17,22 @@ type pace struct {
 	bytes int       // since the last pause
 }
 
-// pause returns how long to wait after delivering so many bytes of backlog, which were sent at a
-// time. With 0 bytes, the backlog is over.
-func (p *pace) pause(now, sent time.Time, bytes int) time.Duration {
-	if bytes == 0 {
+// pause returns how long to wait after delivering so many bytes of backlog, up to an entry. The
+// backlog is over only when nothing is pending. A node that began slowly again whenever it was
+// nearly there would never catch up.
+func (p *pace) pause(now time.Time, newest Entry, bytes int) time.Duration {
+	if newest.Pending == 0 {
 		*p = pace{}
+	}
+	if bytes == 0 || newest.Pending == 0 {
 		return 0
 	}
 	if p.began.IsZero() {
-		p.began, p.first = now, sent
+		p.began, p.first = now, newest.Time
 	}
 	if p.bytes += bytes; p.bytes < paceBytes {
 		return 0
 	}
 	p.bytes %= paceBytes
-	return min(paceTime, backlogAge+sent.Sub(p.first)/2-now.Sub(p.began))
+	return min(paceTime, backlogAge+newest.Time.Sub(p.first)/2-now.Sub(p.began))
 }
