@@ -211,19 +211,26 @@ func TestLinesBeforeACloseHaveADeadline(t *testing.T) {
 	}
 }
 
-// That time is for waiting. A client that has gone cannot make the cluster work for so long.
+// Rename succeeds when the test says so.
+func (s *slow) Rename(_ *hub.Member, _ string, reply func(error)) {
+	s.replies = append(s.replies, func() { reply(nil) })
+}
+
+// That time is for messages. A client that has gone cannot make the cluster run logins for so long.
 //
-// Rules: P-11, P-71
-func TestLinesBeforeACloseAreFew(t *testing.T) {
+// Rules: P-10, P-11, P-71
+func TestOnlyMessagesGoOnAfterAClose(t *testing.T) {
 	now := time.Unix(0, 0)
-	m, s := closedEarly(now, nil, strings.Repeat("msg more\nasync\n", 100))
-	for i := 0; i < len(s.replies) && m.State() != session.Gone; i++ {
-		s.replies[i]()
-		m.Proceed(now)
-		m.Timeout(now.Add(time.Second))
-	}
-	if len(s.replies) > 20 {
-		t.Errorf("the cluster has got %d requests", len(s.replies))
+	for lines, want := range map[string]int{"msg more\nasync\n": 101, "login a\nlogin b\n": 4} {
+		m, s := closedEarly(now, nil, strings.Repeat(lines, 100))
+		for i := 0; i < len(s.replies) && m.State() != session.Gone; i++ {
+			s.replies[i]()
+			m.Proceed(now)
+			m.Timeout(now.Add(time.Second))
+		}
+		if len(s.replies) != want {
+			t.Errorf("%q: the cluster has got %d requests, want %d", lines, len(s.replies), want)
+		}
 	}
 }
 

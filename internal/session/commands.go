@@ -132,6 +132,9 @@ func (s *Session) login(now time.Time, c proto.Command) Answer {
 	if s.expelIfBanned(now, name) {
 		return Answer{}
 	}
+	if s.broken {
+		s.logins++
+	}
 	return ask(Ask{Kind: Rename, Name: name})
 }
 

@@ -37,9 +37,8 @@ const (
 	// lastLines replaces lastWords once the end of the stream has arrived, because its lines must take
 	// effect (P-10, P-90). They may wait for a busy loop. It is longer than a node waits for NATS.
 	lastLines = 20 * time.Second
-	// lastTurns is how many reads and replies get that time. It is for waiting, not for thousands
-	// of logins.
-	lastTurns = 16
+	// lastLogins is how many logins get that time. Unlike messages, they have no limit for spam.
+	lastLogins = 2
 )
 
 // Handler handles the lines of a [Life].
@@ -70,7 +69,7 @@ type Life struct {
 	broken   bool // sending has failed
 	stopping bool
 	locked   bool // the peer still owes a token, and is not a member
-	late     int  // number of turns since sending has failed
+	logins   int  // number of logins since sending has failed
 	handled  int  // number of lines
 
 	lines proto.Splitter
@@ -289,7 +288,7 @@ func (l *Life) due() (at time.Time, r Reason) {
 		return l.since.Add(linger), Left
 	case l.state == Gone:
 		return at, r
-	case l.broken && (l.eof || l.ends && l.Reads()) && !l.leaving && l.late <= lastTurns:
+	case l.broken && (l.eof || l.ends && l.Reads()) && !l.leaving && l.logins <= lastLogins:
 		return l.since.Add(lastLines), Lost
 	case l.broken:
 		return l.since.Add(lastWords), Lost
@@ -333,9 +332,6 @@ func (l *Life) Waiting() []byte {
 
 // Proceed handles received lines until one has to wait.
 func (l *Life) Proceed(now time.Time) {
-	if l.broken {
-		l.late++
-	}
 	for l.state == Open {
 		if l.out.waiting > backlog && l.lines.HasLine() {
 			l.full(now)
