@@ -28,8 +28,8 @@ func newStamp(s proto.Stamp) (Stamp, error) {
 type Receipt struct {
 	Recipients int
 	// Stamp is zero before [Client.Stamp]. A server with a history file answers when
-	// the message is on disk. ID 0 with a time means that the message was delivered but
-	// not stored.
+	// the message is on disk, or after 8 s. With ID 0 and a time, the message was
+	// delivered but is not on disk. It may still get there.
 	Stamp Stamp
 }
 

@@ -60,6 +60,7 @@ type Uplink struct {
 	status Status
 	name   string        // that the user wants
 	last   int64         // ID of the newest public message
+	own    []ownMessage  // the newest own messages with ID 0
 	inbox  bool          // the server's inbox may have messages, which end with the connection
 	extra  time.Duration // added to Timeout until a catch-up succeeds
 }

@@ -182,6 +182,25 @@ func TestCatchUp(t *testing.T) {
 	})
 }
 
+// An own message that has got no ID may be in the history later. It is not a new message.
+//
+// Rules: X-4
+func TestCatchUpSkipsOwnMessageWithoutID(t *testing.T) {
+	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z"
+	const login = "|> login ann|loginok|> users|users ann"
+	run(t, []string{
+		help + "> history 1|history 1|@5" + at + " msg bob old|> stamp|modeok|> history since 5|history 0" + login +
+			"|> msg hi|msgok 1 0" + at + "|close",
+		help + "> stamp|modeok|> history since 5|history 1|@6" + at + " msg ann hi|> history since 6|history 0" +
+			login + "|@7" + at + " msg bob a",
+	}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, false, "hi")
+		if got := next[client.Message](t, u).Text; got != "a" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 func TestQueueSurvivesAndNothingIsRepeated(t *testing.T) {
 	run(t, []string{greeting + "|> msg a|close", greeting + "|> msg b|msgok 0"}, func(t *testing.T, u *uplink.Uplink) {
 		say(u, true, "a", "b")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/client"
@@ -199,7 +200,8 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 		}
 	case proto.Msg:
 		receipt, err := v.conn.SayStamped(ctx, text)
-		v.last, a.Err = max(v.last, receipt.Stamp.ID), err
+		a.Err = err
+		v.sent(text, receipt.Stamp)
 	case proto.Privmsg:
 		a.Err = v.conn.Whisper(ctx, name, text)
 	case proto.Users:
@@ -236,7 +238,28 @@ func (v *visit) deliver(m client.Message) {
 		v.emit(Gap{})
 	}
 	v.pass(m)
-	v.emit(m)
+	if m.Private || !slices.Contains(v.own, ownOf(m.Text, m.Stamp)) {
+		v.emit(m)
+	}
+}
+
+// ownMessage identifies a public message without its ID.
+type ownMessage struct {
+	at   int64 // ms since 1970
+	text string
+}
+
+func ownOf(text string, at client.Stamp) ownMessage {
+	return ownMessage{at.Time.UnixMilli(), strings.TrimSpace(text)}
+}
+
+// sent keeps the next catch-up from delivering an own message. Even one with ID 0 may be in the
+// history.
+func (v *visit) sent(text string, at client.Stamp) {
+	const most = 100
+	if v.last = max(v.last, at.ID); at.ID == 0 && !at.Time.IsZero() {
+		v.own = append(v.own[max(0, len(v.own)-most):], ownOf(text, at))
+	}
 }
 
 // pass makes the next catch-up begin after these messages.

@@ -235,8 +235,9 @@ export class Chat {
    */
   #add(c, line) {
     if (c.has(line.id)) return null;
-    // The server got this message of ours before the connection was lost.
-    const own = line.id > 0 && c.messages.find((m) => m.state === "unsure" && m.from === line.from && m.text === line.text);
+    // The server got this message of ours before the connection was lost, or answered with ID 0.
+    const lacksID = (/** @type {Message} */ m) => m.state === "unsure" || (m.state === "sent" && m.mine && m.id === 0);
+    const own = line.id > 0 && c.messages.find((m) => lacksID(m) && m.from === line.from && m.text === line.text);
     if (own) {
       this.confirm(c, own, line);
       return null;

@@ -66,6 +66,18 @@ test("after a reconnect no message is missing or shown twice (X-8)", async () =>
   assert.deepEqual(texts(), ["a", "b", "c", "d", "e"]);
 });
 
+test("an own message with ID 0 may be in the history, and does not appear twice", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  session.send(chat.room, "late");
+  await socket.receive("msgok 1 0 2026-11-22T16:49:00.012Z");
+  socket.close();
+  session.wake();
+  socket.open();
+  await socket.receive("modeok", "users Anonymous8", "supported help", "history 1", line(12, "Anonymous7", "late"));
+  await socket.receive("history 0");
+  assert.deepEqual(texts(), ["a", "late"]);
+});
+
 test("messages without an answer are found in the history, or can be sent again", async () => {
   await greet(["history 1", line(11, "bob", "a")]);
   session.send(chat.room, "arrived");
