@@ -25,6 +25,9 @@ const (
 func Run(cmd *exec.Cmd) error {
 	cmd.Env = cmd.Environ()
 	f := newFamily(cmd, false)
+	if cmd.Cancel != nil { // the terminal's Ctrl+C does not reach the family
+		cmd.Cancel = func() error { f.kill(); return nil }
+	}
 	if err := f.start(); err != nil {
 		return err
 	}
