@@ -171,7 +171,7 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 				newest, backlog := l.applyAll(e, entries, apply)
 				from = newest.Sequence + 1
 				if d := p.pause(time.Now(), newest, backlog); d > 0 && !l.pause(d) {
-					for range entries { //nolint:revive // the next link delivers them, at its pace
+					for range entries { // the next link delivers them, at its pace
 					}
 					return
 				}
