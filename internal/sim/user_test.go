@@ -195,7 +195,7 @@ func (u *user) take() {
 
 // has says that a user knows its name now.
 func (u *user) has(name string) {
-	if u.name != nil {
+	if u.name != nil && !u.chat.troubled { // else NATS may hold the old one until the node's lease expires
 		u.name.freed = u.chat.clock
 	}
 	u.name = &ownership{name: name, by: u, from: u.chat.clock}
