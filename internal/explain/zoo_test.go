@@ -107,6 +107,10 @@ func converse(t *testing.T, m *zoo.Mistake, address string) {
 		}
 		defer c.Close()
 		conns[name] = c
+		if m.Name == "greets" { // behind a command, the greeting would look like its answer
+			_ = c.SetReadDeadline(time.Now().Add(patience(m)))
+			_, _ = c.Read(make([]byte, 1024))
+		}
 	}
 	buf, wait := make([]byte, 64<<10), patience(m)
 	if shown[m.Name] == proto.P43 || shown[m.Name] == proto.P7 { // some answers are missing
