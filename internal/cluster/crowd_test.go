@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -138,6 +139,29 @@ func TestCrowdThatGivesUp(t *testing.T) {
 	case <-gone:
 	case <-time.After(10 * time.Second):
 		t.Error("a client that has given up still waits for NATS")
+	}
+}
+
+// Clients that wait for other nodes cost no goroutine, and those that give up get no reply.
+//
+// Rules: P-74, P-84
+func TestCrowdThatWaitsForOtherNodes(t *testing.T) {
+	r := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{})
+	replies := 0
+	ask(r, func(reply func()) {
+		before := runtime.NumGoroutine()
+		for i := range 2000 {
+			if giveUp := r.SettleMessages(func() { replies++ }); i%2 == 0 {
+				giveUp()
+			}
+		}
+		if more := runtime.NumGoroutine() - before; more > 500 {
+			t.Errorf("%d more goroutines", more)
+		}
+		r.SettleMessages(reply)
+	})
+	if replies != 1000 {
+		t.Errorf("%d replies, want 1000", replies)
 	}
 }
 

@@ -29,7 +29,7 @@ func TestNATSTakesNothing(t *testing.T) {
 		}
 	})
 	replied := make(chan struct{})
-	r.Do(func() { r.Settle(func() { close(replied) }) })
+	r.Do(func() { r.SettleMessages(func() { close(replied) }) })
 	select {
 	case <-replied:
 	case <-time.After(40 * time.Second):

@@ -42,7 +42,8 @@ type link struct {
 	running sync.WaitGroup // all goroutines of the link
 
 	// Owned by the loop.
-	presence *presence
+	presence              *presence
+	forNames, forMessages waiters // the commands of our members at the two fences
 }
 
 // supervise makes a new link whenever one ends, until ctx ends.

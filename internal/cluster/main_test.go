@@ -230,8 +230,8 @@ func (e *ear) login(name string) error {
 // usersOf is the answer to users, as a session gets it.
 func usersOf(r *cluster.Room) (line string) {
 	ask(r, func(reply func()) {
-		r.Users(false, func(got []byte) {
-			line = string(got)
+		r.SettleNames(func() {
+			line = string(r.Users())
 			reply()
 		})
 	})
@@ -239,4 +239,4 @@ func usersOf(r *cluster.Room) (line string) {
 }
 
 // settle waits until r's members have heard everything.
-func settle(r *cluster.Room) { ask(r, r.Settle) }
+func settle(r *cluster.Room) { ask(r, func(reply func()) { r.SettleMessages(reply) }) }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"container/list"
 	"errors"
 	"slices"
 	"sync"
@@ -95,4 +96,36 @@ func (f *fence) pass(round func() error) error {
 		return nil, round()
 	})
 	return err
+}
+
+// waiters wait for a fence without a goroutine each. A round can take seconds on a node that is
+// behind, and clients that come and go meanwhile must leave nothing behind (P-74).
+type waiters struct {
+	next *list.List // of func(), for the next round; nil if no round runs
+}
+
+// behind calls reply in the loop after a call of settle that begins later, even if that fails.
+// Only the loop calls behind and giveUp.
+func (l *link) behind(w *waiters, settle func() error, reply func()) (giveUp func()) {
+	round := w.next
+	if round == nil {
+		round = list.New()
+		defer l.beginRound(w, round, settle)
+	}
+	place := round.PushBack(reply)
+	return func() { round.Remove(place) }
+}
+
+// beginRound serves the waiters in round, and then those that have come meanwhile.
+func (l *link) beginRound(w *waiters, round *list.List, settle func() error) {
+	if w.next = nil; round.Len() == 0 {
+		return
+	}
+	w.next = list.New()
+	l.after(func() { _ = settle() }, func() {
+		for round.Len() > 0 {
+			round.Remove(round.Front()).(func())() //nolint:forcetypeassert // see next
+		}
+		l.beginRound(w, w.next, settle)
+	})
 }

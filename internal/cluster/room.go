@@ -18,8 +18,8 @@ var errPartitioned = errors.New("partitioned from the cluster")
 // Room is the public room of all nodes, as the sessions of this one meet it. Make it
 // with [Open].
 //
-// The loop owns it and calls Join, Rename, Publish, Whisper, Users, Settle, Skip, Drop and Leave.
-// They reply at once or later, always in the loop. Other methods say who may call them.
+// The loop owns it and calls the methods that a session's room needs. They reply at once or
+// later, always in the loop. Other methods say who may call them.
 type Room struct {
 	// Fixed after Open.
 	opts    Options
@@ -101,27 +101,31 @@ func (r *Room) live() *link {
 	return r.link
 }
 
-// Users replies with the line that lists the connections of all nodes (P-55), or of this
-// node while it is partitioned. Unless known is set, it first waits until this node knows
-// every name that any node has answered with (P-84).
-func (r *Room) Users(known bool, reply func(line []byte)) {
-	l := r.live()
-	switch {
-	case l == nil:
-		reply(r.hub.Users())
-	case known:
-		reply(l.presence.answer())
-	default:
-		l.after(func() { _ = l.settleNames() }, func() { r.Users(true, reply) })
+// Users returns the line that lists the connections of all nodes (P-55), or of this node while
+// it is partitioned.
+func (r *Room) Users() []byte {
+	if l := r.live(); l != nil {
+		return l.presence.answer()
 	}
+	return r.hub.Users()
 }
 
-// Settle replies when this node's members have every message that any node has
-// acknowledged (P-84). While the node is partitioned, it replies at once.
-func (r *Room) Settle(reply func()) {
+// SettleNames replies when this node knows every name that any node has answered with (P-84).
+// While the node is partitioned, it replies at once. After giveUp, it does not reply.
+func (r *Room) SettleNames(reply func()) (giveUp func()) {
 	if l := r.live(); l != nil {
-		l.after(func() { _ = l.settleMessages() }, reply)
-	} else {
-		reply()
+		return l.behind(&l.forNames, l.settleNames, reply)
 	}
+	reply()
+	return func() {}
+}
+
+// SettleMessages is [Room.SettleNames] for messages: it replies when this node's members have
+// every one that any node has acknowledged.
+func (r *Room) SettleMessages(reply func()) (giveUp func()) {
+	if l := r.live(); l != nil {
+		return l.behind(&l.forMessages, l.settleMessages, reply)
+	}
+	reply()
+	return func() {}
 }

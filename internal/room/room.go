@@ -72,7 +72,8 @@ type Member struct {
 	query *query      // the present query, or nil
 	away  int         // replies that the room still owes
 
-	giveUp func() // in a cluster: ends the wait for the first name, or for an answer
+	giveUp   func() // in a cluster: ends the wait for the first name, or for an answer
+	unsettle func() // makes the cluster forget that it waits for other nodes
 
 	// These report whether this node has applied everything that other nodes answered
 	// before the last read (P-84), or will have with the next reply. All lines of one

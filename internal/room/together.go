@@ -16,10 +16,10 @@ type Cluster interface {
 	Rename(m *hub.Member, name string, reply func(error))
 	Publish(from *hub.Member, b *hub.Block, reply func(n int))
 	Whisper(from *hub.Member, name string, b *hub.Block, reply func(error))
-	// Users and Settle wait until this node has applied what other nodes have answered
-	// (P-84). With known, Users need not wait.
-	Users(known bool, reply func(line []byte))
-	Settle(reply func())
+	Users() []byte
+	// These wait until this node has applied what other nodes have answered (P-84).
+	SettleNames(reply func()) (giveUp func())
+	SettleMessages(reply func()) (giveUp func())
 }
 
 // Together is the room of a cluster's node.
@@ -40,7 +40,7 @@ func (r *Together) outside() *Outside { return &r.out }
 func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 	switch {
 	case a.Kind == session.Settle && a.Verb != proto.Inbox:
-		r.settle(m, func() { m.turn(a.Verb) })
+		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { m.turn(a.Verb) })
 		return reply, false
 	case a.Kind == session.Leave:
 		if m.away++; m.State() >= session.Draining {
@@ -81,16 +81,12 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 		r.cluster.Whisper(m.in, a.Name, a.Block, done)
 	case session.Users:
 		reply = r.abandonable(m, reply)
-		list := func(line []byte) { reply(session.Reply{Lines: line}) }
-		if m.knowsNames {
-			m.conn.InTurn(func() { r.cluster.Users(true, list) })
-			return
-		}
-		m.knowsNames = true
-		r.cluster.Users(false, list)
+		m.settle(&m.knowsNames, r.cluster.SettleNames, func() {
+			m.conn.InTurn(func() { reply(session.Reply{Lines: r.cluster.Users()}) })
+		})
 	default: // Settle
 		reply = r.abandonable(m, reply)
-		r.settle(m, func() { done(nil) })
+		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { done(nil) })
 	}
 }
 
@@ -98,7 +94,7 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 func (r *Together) abandonable(m *Member, reply func(session.Reply)) (once func(session.Reply)) {
 	once = func(got session.Reply) {
 		if first := reply; first != nil {
-			reply = nil // the cluster may hold once for long
+			reply = nil // the queue of turns may hold once for long
 			first(got)
 		}
 	}
@@ -106,14 +102,14 @@ func (r *Together) abandonable(m *Member, reply func(session.Reply)) (once func(
 	return once
 }
 
-// settle calls then once this node has all messages that m may know of.
-func (r *Together) settle(m *Member, then func()) {
-	if m.knowsMessages {
+// settle calls then once this node has all names, or all messages, that m may know of.
+func (m *Member) settle(knows *bool, wait func(reply func()) (giveUp func()), then func()) {
+	if *knows {
 		then()
 		return
 	}
-	m.knowsMessages = true
-	r.cluster.Settle(then)
+	*knows = true
+	m.unsettle = wait(then)
 }
 
 // leave reports whether m has left at once.
@@ -146,5 +142,8 @@ func (r *Together) drop(m *Member) {
 	}
 	if m.giveUp != nil {
 		m.giveUp()
+	}
+	if m.unsettle != nil {
+		m.unsettle()
 	}
 }

@@ -1,7 +1,6 @@
 package room_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +17,7 @@ type nodes struct {
 	room.Cluster
 	waited  string
 	dropped bool
+	gaveUp  bool
 	replies []func()
 }
 
@@ -27,16 +27,15 @@ func (*nodes) Join(_ hub.Recipient, _ func() bool, reply func(*hub.Member, strin
 	return nil
 }
 
-// Users records whether it has to wait.
-func (n *nodes) Users(known bool, reply func([]byte)) {
-	n.waited += fmt.Sprintf("names %v, ", !known)
-	n.replies = append(n.replies, func() { reply([]byte("users amy\n")) })
-}
+func (*nodes) Users() []byte { return []byte("users amy\n") }
 
-// Settle always waits.
-func (n *nodes) Settle(reply func()) {
-	n.waited += "messages, "
+func (n *nodes) SettleNames(reply func()) (giveUp func())    { return n.wait("names", reply) }
+func (n *nodes) SettleMessages(reply func()) (giveUp func()) { return n.wait("messages", reply) }
+
+func (n *nodes) wait(what string, reply func()) (giveUp func()) {
+	n.waited += what + ", "
 	n.replies = append(n.replies, reply)
+	return func() { n.gaveUp = true }
 }
 
 // All lines of one read were sent before that read, so a node waits for the other nodes
@@ -57,7 +56,7 @@ func TestOneReadWaitsOnce(t *testing.T) {
 		reply()
 		m.Proceed(now)
 	}
-	if want := "names true, names true, messages, names false, names false, "; n.waited != want {
+	if want := "names, names, messages, "; n.waited != want {
 		t.Errorf("it waited for %q, want %q", n.waited, want)
 	}
 }
@@ -143,15 +142,14 @@ func TestLostNameEndsTheSessionAtOnce(t *testing.T) {
 	}
 }
 
-// A list that need not wait for other nodes waits for its turn instead.
-func TestKnownListsTakeTurns(t *testing.T) {
+// After the wait for other nodes, a list waits for its turn.
+func TestListsOfAClusterTakeTurns(t *testing.T) {
 	n, c := new(nodes), new(patient)
 	var m room.Member
 	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
-	m.Receive(time.Now(), []byte("users\nusers\n"))
-	n.replies[0]()
-	if m.Proceed(time.Now()); len(n.replies) != 1 || len(c.turns) != 1 {
-		t.Errorf("%d lists and %d turns", len(n.replies), len(c.turns))
+	m.Receive(time.Now(), []byte("users\n"))
+	if n.replies[0](); output(&m) != "" || len(c.turns) != 1 {
+		t.Errorf("%q and %d turns", output(&m), len(c.turns))
 	}
 }
 
@@ -243,11 +241,11 @@ type leaver struct {
 func (l *leaver) Leave(_ *hub.Member, reply func()) { l.left++; reply() }
 
 // A node that is behind takes long for users and inbox. They have no effect, so a client that has
-// gone does not keep its name for them.
+// gone does not keep its name for them, and the cluster does not keep its session.
 //
-// Rules: P-11
+// Rules: P-11, P-74
 func TestEndedMemberStopsWaitingForOtherNodes(t *testing.T) {
-	for _, line := range []string{"users\n", "inbox\n"} {
+	for _, line := range []string{"users\n", "inbox\n", "history\n"} {
 		var m room.Member
 		var posted []func()
 		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
@@ -258,9 +256,8 @@ func TestEndedMemberStopsWaitingForOtherNodes(t *testing.T) {
 		for _, f := range posted {
 			f()
 		}
-		early := l.left
-		if l.replies[0](); early != 1 || l.left != 1 {
-			t.Errorf("%q: it has left %d times before the reply, and %d times in all", line, early, l.left)
+		if l.left != 1 || !l.gaveUp {
+			t.Errorf("%q: it has left %d times; it has given up: %v", line, l.left, l.gaveUp)
 		}
 	}
 }
