@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,15 +44,20 @@ func ParseOrigin(text string) (Origin, error) {
 		return o, noOrigin(text, "a host has no path: leave out what comes after it")
 	case strings.Contains(rest, "*"):
 		return o, noOrigin(text, "there are no patterns: give the flag once for each host")
-	case o.port != "" && (portErr != nil || n < 1 || n > 65535), strings.HasSuffix(rest, ":"):
+	case o.port != "" && (portErr != nil || n < 1 || n > 65535 || o.port != strconv.Itoa(n)), strings.HasSuffix(rest, ":"):
 		return o, noOrigin(text, "the port is a number from 1 to 65535")
 	case err == nil && ip.Zone() == "": // a zone is any text, and the log would advise it as part of a command
 		o.host = ip.String()
+	case endsInNumber.MatchString(o.host):
+		return o, noOrigin(text, "browsers write an address as four numbers from 0 to 255")
 	case !isName(o.host):
 		return o, noOrigin(text, "a host is a name of letters, digits, dots and hyphens (others as xn--...), or an address")
 	}
 	return o, nil
 }
+
+// endsInNumber matches the hosts that a browser takes for IPv4 addresses, such as 127.1.
+var endsInNumber = regexp.MustCompile(`(^|\.)(\d+|0x[0-9a-f]*)$`)
 
 func noOrigin(text, why string) error {
 	return fmt.Errorf("%q can match nothing: %s; write HOST, HOST:PORT or https://HOST", text, why)
