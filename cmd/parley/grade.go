@@ -89,6 +89,7 @@ func (f *gradeFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&o.Jobs, "jobs", 0, "`number` of programs to check at the same time; 0 means automatic")
 	flags.StringArrayVar(&o.Read, "read", nil, "another `folder` that submissions may read, such as a compiler's")
 	flags.BoolVar(&f.noSandbox, "no-sandbox", false, "run submissions without protection")
+	flags.BoolVar(&o.AsNobody, "as-nobody", false, "run submissions as the user nobody instead of in a sandbox; needs root")
 	f.forms.register(flags)
 	flags.BoolVar(&f.judge, judgeFlag, false, "judge one submission; parley grade starts itself so")
 	_ = flags.MarkHidden(judgeFlag)
@@ -134,7 +135,7 @@ func (w world) showGrades(p grade.Progress) {
 
 func (f *gradeFlags) prepare(ctx context.Context) (err error) {
 	o := &f.opts
-	o.Version, o.Sandbox, o.Course = version, !f.noSandbox, course.Default()
+	o.Version, o.Sandbox, o.Course = version, !f.noSandbox && !o.AsNobody, course.Default()
 	if f.course != "" {
 		if o.Course, err = course.Load(f.course); err != nil {
 			return usagef("--course: %w", err)
@@ -166,13 +167,23 @@ func (f *gradeFlags) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	o.Judge = func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, self, "grade", "--"+judgeFlag) }
-	if o.Sandbox {
-		if err := grade.Unprotected(ctx, o); err != nil {
-			return fmt.Errorf("there is no sandbox: %w. Submissions could read your files, use the network, and fill memory and disk. "+
-				"To accept this, add --no-sandbox", err)
-		}
+	return tryProtection(ctx, o)
+}
+
+// tryProtection returns an error unless the chosen protection works on this machine.
+func tryProtection(ctx context.Context, o *grade.Options) error {
+	if !o.Sandbox && !o.AsNobody {
+		return nil
 	}
-	return nil
+	switch err := grade.Unprotected(ctx, o); {
+	case err == nil:
+		return nil
+	case o.AsNobody:
+		return fmt.Errorf("--as-nobody: %w", err)
+	default:
+		return fmt.Errorf("there is no sandbox: %w. Submissions could read your files, use the network, and fill memory and disk. "+
+			"To accept this, add --no-sandbox", err)
+	}
 }
 
 func pointers(all []string) (to []*string) {

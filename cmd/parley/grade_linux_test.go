@@ -201,3 +201,31 @@ func TestHostileSubmissions(t *testing.T) {
 		}
 	}
 }
+
+// Without a sandbox, nobody cannot change the reports, nor read the teacher's files.
+func TestGradeAsNobody(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("NOT RUN: it needs root")
+	}
+	class, results := t.TempDir(), t.TempDir()
+	submission(t, class+"/eve", "sum-server", "true", "secret", "")
+	build := fmt.Sprintf("touch own && ! touch ../../report.json && ! cat %s/eve/secret && ! kill -0 $PPID", class)
+	remarks := func() string {
+		return gradesOf(t, class, "--as-nobody", "--results", results, "--build", build+"; exit 4$?")["eve"]["remarks"]
+	}
+	if got := remarks(); !strings.Contains(got, "nobody cannot work in") {
+		t.Errorf("below a private folder: %q", got)
+	}
+	if err := errors.Join(os.Chmod(filepath.Dir(results), 0o711), os.Chmod(class, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if got := remarks(); !strings.HasSuffix(got, "exit status 40") {
+		t.Errorf("got %q", got)
+	}
+	if err := os.Symlink("/bin/false", class+"/.secret"); err != nil {
+		t.Fatal(err)
+	}
+	if got := gradesOf(t, class, "--as-nobody", "--build", class+"/.secret")["eve"]["remarks"]; !strings.HasSuffix(got, "exit status 126") {
+		t.Errorf("a program of the teacher: %q", got)
+	}
+}

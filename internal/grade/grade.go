@@ -34,7 +34,8 @@ type Options struct {
 	Flags    []string       // more flags for parley check
 	Read     []string       // more folders that the programs may read
 	Sandbox  bool
-	Jobs     int // programs that are checked at the same time; 0 is as many as the machine can take
+	AsNobody bool // without a sandbox, the programs run as the user nobody
+	Jobs     int  // programs that are checked at the same time; 0 is as many as the machine can take
 	Version  string
 
 	// Judge returns the command that runs [Judge].
@@ -44,14 +45,17 @@ type Options struct {
 	Progress func(Progress)
 }
 
-// Unprotected returns why the sandbox does not work, or nil.
+// Unprotected returns why the sandbox, or the change to the user nobody, does not work, or nil.
 func Unprotected(ctx context.Context, opts *Options) error {
 	work, err := os.MkdirTemp("", "parley-grade-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	outcome, err := opts.judge(ctx, &Job{Work: work, Limits: opts.Course.Limits, Sandbox: true, Read: opts.Read})
+	if err := os.Chmod(work, 0o711); err != nil {
+		return err
+	}
+	outcome, err := opts.judge(ctx, &Job{Work: work, Limits: opts.Course.Limits, Sandbox: opts.Sandbox, AsNobody: opts.AsNobody, Read: opts.Read})
 	if err == nil && outcome.Problem != "" {
 		err = errors.New(outcome.Problem)
 	}
@@ -252,7 +256,7 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 	outcome, err := o.once(ctx, &Job{
 		Submission: filepath.Join(o.Folder, t.student), Work: work,
 		Part: part.Name, Program: t.program, Port: setting.Port, Step: setting.Step, Flags: o.Flags,
-		Limits: o.Course.Limits, Sandbox: o.Sandbox, Read: o.Read,
+		Limits: o.Course.Limits, Sandbox: o.Sandbox, AsNobody: o.AsNobody, Read: o.Read,
 	})
 	if ctx.Err() != nil {
 		return ctx.Err()

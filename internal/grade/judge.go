@@ -30,6 +30,7 @@ type Job struct {
 	Flags      []string // more flags for parley check
 	Limits     course.Limits
 	Sandbox    bool
+	AsNobody   bool     // without a sandbox
 	Read       []string // more folders that the program may read
 }
 
@@ -182,10 +183,11 @@ func open(j *Job) (*box, error) {
 	if err := os.MkdirAll(disk, 0o755); err != nil {
 		return nil, err
 	}
-	if b.sandboxed {
-		if err := b.seal(disk, uint64(j.Limits.Disk)); err != nil {
-			return nil, err
-		}
+	switch {
+	case j.Sandbox:
+		return b, b.seal(disk, uint64(j.Limits.Disk))
+	case j.AsNobody:
+		return b, b.demote()
 	}
 	return b, nil
 }

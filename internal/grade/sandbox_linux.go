@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -138,6 +139,29 @@ func (b *box) furnish(disk string) error {
 	return nil
 }
 
+// demote makes the program run as nobody, without a sandbox.
+func (b *box) demote() error {
+	if os.Geteuid() != 0 {
+		return errors.New("only root can run a program as nobody")
+	}
+	b.asNobody = true
+	if err := cmp.Or(hideFiles(), os.Mkdir(b.home, 0o755), b.giveAway(b.home)); err != nil {
+		return err
+	}
+	probe := append(asNobody(), "test", "-w", b.home)
+	if text, err := exec.Command(probe[0], probe[1:]...).CombinedOutput(); err != nil { //nolint:noctx // it ends at once
+		return fmt.Errorf("the user nobody cannot work in %s: %s", b.home, cmp.Or(strings.TrimSpace(string(text)), err.Error()))
+	}
+	return nil
+}
+
+// asNobody returns the words that make a command run as nobody. setpriv itself would still start it
+// with the rights of root, even from a private folder.
+func asNobody() []string {
+	id := strconv.Itoa(nobody)
+	return []string{"setpriv", "--reuid=" + id, "--regid=" + id, "--clear-groups", "--inh-caps=-all", "--no-new-privs", "env"}
+}
+
 // giveAway makes the program the owner of a folder and all its files.
 func (b *box) giveAway(folder string) error {
 	if !b.asNobody {
@@ -158,6 +182,9 @@ func parents(folder string) (words []string) {
 
 // wrap makes a command run in the sandbox.
 func (b *box) wrap(command []string) []string {
+	if !b.sandboxed && b.asNobody {
+		return append(asNobody(), command...)
+	}
 	if !b.sandboxed {
 		return command
 	}
@@ -184,8 +211,7 @@ func (b *box) wrap(command []string) []string {
 	}
 	words = append(words, "--remount-ro", "/dev", "--remount-ro", "/", "--chdir", insideHome)
 	if b.asNobody {
-		words = append(words, "--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID",
-			"setpriv", "--reuid="+strconv.Itoa(nobody), "--regid="+strconv.Itoa(nobody), "--clear-groups", "--inh-caps=-all")
+		words = append(append(words, "--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID"), asNobody()...)
 	} else {
 		words = append(words, "env") // unlike bwrap, it has a shell's exit status for a missing program
 	}

@@ -15,6 +15,8 @@ func capacity(uint64) int { return 1 }
 
 func (b *box) seal(string, uint64) error { return errors.New("only Linux has it") }
 
+func (b *box) demote() error { return errors.New("only Linux has it") }
+
 func (b *box) giveAway(string) error { return nil }
 
 func (b *box) wrap(command []string) []string { return command }
