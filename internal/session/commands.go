@@ -123,6 +123,10 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 
 func (s *Session) unsupported(time.Time, proto.Command) Answer { return say(proto.CmdUnsupported) }
 
+// maxLateLogins is how many logins of a client that has gone get the time of [lastLines]. Unlike
+// messages, they have no limit for spam.
+const maxLateLogins = 2
+
 // login implements P-22 to P-27.
 func (s *Session) login(now time.Time, c proto.Command) Answer {
 	if !proto.ValidName(c.Name) {
@@ -133,7 +137,8 @@ func (s *Session) login(now time.Time, c proto.Command) Answer {
 		return Answer{}
 	}
 	if s.broken {
-		s.logins++
+		s.lateLogins++
+		s.hurried = s.hurried || s.lateLogins > maxLateLogins
 	}
 	return ask(Ask{Kind: Rename, Name: name})
 }

@@ -37,8 +37,6 @@ const (
 	// lastLines replaces lastWords once the end of the stream has arrived, because its lines must take
 	// effect (P-10, P-90). They may wait for a busy loop. It is longer than a node waits for NATS.
 	lastLines = 20 * time.Second
-	// lastLogins is how many logins get that time. Unlike messages, they have no limit for spam.
-	lastLogins = 2
 )
 
 // Handler handles the lines of a [Life].
@@ -69,7 +67,7 @@ type Life struct {
 	broken   bool // sending has failed
 	stopping bool
 	locked   bool // the peer still owes a token, and is not a member
-	logins   int  // number of logins since sending has failed
+	hurried  bool // the lines of a broken connection get no more than lastWords
 	handled  int  // number of lines
 
 	lines proto.Splitter
@@ -288,10 +286,8 @@ func (l *Life) due() (at time.Time, r Reason) {
 		return l.since.Add(linger), Left
 	case l.state == Gone:
 		return at, r
-	case l.broken && (l.eof || l.ends && l.Reads()) && !l.leaving && l.logins <= lastLogins:
-		return l.since.Add(lastLines), Lost
 	case l.broken:
-		return l.since.Add(lastWords), Lost
+		return l.since.Add(l.grace()), Lost
 	case l.locked && l.state < Draining:
 		at, r = l.since.Add(tokenTime), NoToken
 	case l.state == Open && l.limits.IdleTimeout > 0:
@@ -303,6 +299,15 @@ func (l *Life) due() (at time.Time, r Reason) {
 		}
 	}
 	return at, r
+}
+
+// grace returns how long a session lives on after sending has failed.
+func (l *Life) grace() time.Duration {
+	endInReach := l.eof || l.ends && l.Reads() // else the peer may still be sending
+	if endInReach && !l.leaving && !l.hurried {
+		return lastLines
+	}
+	return lastWords
 }
 
 // Timeout ends the session if a timeout has passed.

@@ -42,6 +42,7 @@ type Session struct {
 	stamped    bool // messages are sent with their stamps
 
 	wrongTokens uint8
+	lateLogins  uint8 // since sending has failed
 	fromOther   int32 // bytes from the latest line that onlyQueries has refused to EOF; 0: none
 
 	behind string // an answer that follows the reply to Publish or Join
