@@ -150,3 +150,31 @@ func TestBrowserLeavesWhileItsLinesWait(t *testing.T) {
 	ghost.Close()
 	other.until("users", func(a string) bool { return a == "users Anonymous1" })
 }
+
+// A sender gets ID 0 if the file stays locked, and then the private messages that have waited behind
+// its answer.
+//
+// Rules: X-4
+func TestSenderStopsWaitingForTheDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("NOT RUN: it waits for 8 s")
+	}
+	t.Parallel()
+	opts := options()
+	opts.History = filepath.Join(t.TempDir(), "said.db")
+	_, addrs := start(t, opts)
+	other, sender := join(t, addrs["chat"]), join(t, addrs["chat"])
+	other.expect("login other", "loginok")
+	sender.expect("stamp", "modeok")
+	sender.expect("login sender", "loginok")
+	unlock := lockFile(t, opts.History)
+	defer unlock()
+	sender.send("msg one\n")
+	other.line()
+	other.expect("privmsg sender two", "msgok 1")
+	if answer, private := sender.line(), sender.line(); !strings.HasPrefix(answer, "msgok 1 0 ") || !strings.HasSuffix(private, " two") {
+		t.Fatalf("got %q and %q", answer, private)
+	}
+	unlock()
+	other.until("search one", func(a string) bool { return a == "search 1" }) // the server has not given up the message
+}

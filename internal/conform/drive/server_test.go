@@ -4,9 +4,12 @@ package drive_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
@@ -100,6 +103,28 @@ func TestInBackground(t *testing.T) {
 	s.Wait()
 	if _, ending := s.Output(); !strings.HasPrefix(ending, "exit status 0, and left a process in the background") {
 		t.Errorf("it ended with %q", ending)
+	}
+}
+
+// cancelling is an output that cancels its command.
+type cancelling func()
+
+func (cancel cancelling) Write(b []byte) (int, error) {
+	cancel()
+	return len(b), nil
+}
+
+// A cancelled command takes its children with it at once. Run waits for the output that they hold.
+func TestRunIsCancelled(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	mark := filepath.Join(t.TempDir(), "survived")
+	cmd := exec.CommandContext(ctx, "sh", "-c", `(echo started; sleep 30; touch "$0") & wait`, mark)
+	cmd.Stdout = cancelling(cancel)
+	if err := drive.Run(cmd); err == nil {
+		t.Error("no error")
+	}
+	if _, err := os.Stat(mark); err == nil {
+		t.Error("a child has run to its end")
 	}
 }
 
