@@ -102,6 +102,20 @@ func crowd(c room.Conn) (first, second *room.Member) {
 
 func output(m *room.Member) string { return string(bytes.Join(m.Output(make([][]byte, 0, 10)), nil)) }
 
+// The driver limits the turns of a round by the output that they add. So a list must count at once,
+// even if more lines wait behind it.
+//
+// Rules: P-74
+func TestListCountsAtOnce(t *testing.T) {
+	n := new(nodes)
+	var m room.Member
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Receive(time.Now(), []byte("users\nusers\n"))
+	if n.replies[0](); m.Queued() == 0 {
+		t.Error("nothing is queued")
+	}
+}
+
 // A long list of users waits for its turn, and other commands pass it. It still has the name of a
 // client that has sent EOF meanwhile.
 //

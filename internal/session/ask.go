@@ -97,7 +97,10 @@ func (s *Session) Replied(now time.Time, r Reply) {
 	s.listen(now)
 	if len(s.Waiting()) == 0 {
 		s.Proceed(now)
+		return
 	}
+	s.flush() // the answer counts from now on (P-74)
+	s.account()
 }
 
 // Pending returns the kind of request that the session waits for.
