@@ -9,6 +9,7 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,8 @@ const (
 	minMajor, minMinor = 2, 11
 	// headers is more than what an entry has besides its value.
 	headers = 256
+	// usualPayload is the default of NATS's max_payload. envelope is more than what NATS adds to that.
+	usualPayload, envelope = 1 << 20, 4 << 10
 	// duplicates is how long NATS remembers the ID of a block, so that a second
 	// attempt does not make a second message.
 	duplicates = time.Minute
@@ -45,6 +48,10 @@ type remote struct {
 	js      jetstream.JetStream
 	streams [2]jetstream.Stream // by Log
 	broken  atomic.Bool         // the library has lost its connection
+	pull    int                 // bytes that one request for entries may bring
+
+	mu     sync.Mutex      // guards breaks
+	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
 }
 
 // dialer gives up when its context ends. The library holds its lock while it connects or writes,
@@ -102,12 +109,16 @@ func dial(ctx context.Context, opts *Options, firstID int64) (_ NATS, err error)
 // connect dials NATS. The library reconnects when the connection is lost, but does not
 // repeat requests.
 func (n *remote) connect(ctx context.Context) (err error) {
-	reported := "" // of the library's goroutine for these handlers
+	reported, broke := "", n.beginConnection() // of the library's goroutine for these handlers
 	opts := []nats.Option{
 		nats.Name("parley node " + n.opts.Node),
 		nats.SetCustomDialer(dialer{ctx}), nats.SkipHostLookup(), nats.Timeout(attempt),
 		// To ask the library for its state would need its lock.
-		nats.DisconnectErrHandler(func(*nats.Conn, error) { n.broken.Store(true) }),
+		nats.DisconnectErrHandler(func(*nats.Conn, error) {
+			n.broken.Store(true)
+			broke()
+			broke = n.beginConnection()
+		}),
 		nats.ReconnectHandler(func(*nats.Conn) { n.broken.Store(false) }),
 		nats.MaxReconnects(-1), nats.ReconnectWait(retryPause), nats.ReconnectBufSize(-1),
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
@@ -128,8 +139,25 @@ func (n *remote) connect(ctx context.Context) (err error) {
 	if n.conn, err = nats.Connect(n.opts.URLs, opts...); err != nil {
 		return err
 	}
+	// All answers and pongs wait behind a pull. A smaller one could stall at the largest entry.
+	n.pull = max(int(n.conn.MaxPayload()), usualPayload) + envelope
 	n.js, err = jetstream.New(n.conn, jetstream.WithDefaultTimeout(attempt))
 	return err
+}
+
+// beginConnection replaces breaks, and returns the function that ends it.
+func (n *remote) beginConnection() (broke context.CancelFunc) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.breaks, broke = context.WithCancel(context.Background())
+	return broke
+}
+
+// whenBroken calls f when the library loses its present connection, unless stop comes first.
+func (n *remote) whenBroken(f func()) (stop func() bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return context.AfterFunc(n.breaks, f)
 }
 
 // check refuses a server that cannot do what we need.
@@ -287,14 +315,19 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 	if err != nil {
 		return nil, err
 	}
-	messages, err := consumer.Messages(jetstream.PullHeartbeat(heartbeat), jetstream.PullMaxMessages(n.opts.ahead(from)))
+	messages, err := consumer.Messages(jetstream.PullHeartbeat(heartbeat), jetstream.PullMaxMessagesWithBytesLimit(n.opts.ahead(from), n.pull))
 	if err != nil {
 		return nil, err
 	}
 	entries := make(chan Entry, n.opts.ahead(from))
+	// After a reconnect, the library would pull on without the entries that were on their way.
+	ctx, cancel := context.WithCancel(ctx)
+	stop := n.whenBroken(cancel)
 	go func() { // the reader of entries waits for its end
 		defer close(entries)
 		defer messages.Stop()
+		defer cancel()
+		defer stop()
 		for next := uint64(1); ; next++ {
 			m, err := messages.Next(jetstream.NextContext(ctx))
 			if err != nil {
@@ -344,7 +377,7 @@ func (n *remote) Read(ctx context.Context, from uint64, count int) (found []Entr
 	if info.NumPending == 0 {
 		return nil, nil
 	}
-	batch, err := consumer.Fetch(int(min(info.NumPending, uint64(count))), jetstream.FetchContext(ctx))
+	batch, err := consumer.Fetch(int(min(info.NumPending, uint64(count))), jetstream.FetchContext(ctx), jetstream.FetchMaxBytes(n.pull))
 	if err != nil {
 		return nil, err
 	}

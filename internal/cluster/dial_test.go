@@ -69,3 +69,25 @@ func TestConnectionEndsWithItsLink(t *testing.T) {
 	defer conn.Close()
 	eventually(t, "the connection has ended", func() bool { return !conn.Connected() })
 }
+
+// NATS counts what it has sent into a broken connection as delivered, and only a later entry would
+// show the gap. So the reader must begin again.
+//
+// Rules: P-84
+func TestFollowEndsWithItsConnection(t *testing.T) {
+	wire := newCable(t, startNATS(t, t.TempDir(), 0))
+	r := open(t, nil, cluster.Options{URLs: wire.url(), Grace: time.Minute})
+	entries, err := r.FollowMessages(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	join(t, r).says("hello")
+	<-entries
+	wire.cut()
+	wire.heal()
+	select {
+	case <-entries:
+	case <-time.After(20 * time.Second):
+		t.Error("it goes on as if nothing were lost")
+	}
+}

@@ -59,6 +59,11 @@ func (r *Room) FollowMessages(ctx context.Context) (<-chan Entry, error) {
 	return r.remote().Follow(ctx, Messages, 1)
 }
 
+// ReadMessages reads the log of messages from its beginning, in one call.
+func (r *Room) ReadMessages(ctx context.Context, n int) ([]Entry, error) {
+	return r.remote().Read(ctx, 1, n)
+}
+
 // Consumers is how many read the stream, as NATS counts them.
 func (r *Room) Consumers() int {
 	info, err := r.remote().streams[Messages].Info(context.Background())

@@ -43,7 +43,8 @@ type link struct {
 
 	// Owned by the loop.
 	presence              *presence
-	forNames, forMessages waiters // the commands of our members at the two fences
+	renewed               time.Time // when NATS stored our newest lease, by its own clock
+	forNames, forMessages waiters   // the commands of our members at the two fences
 }
 
 // supervise makes a new link whenever one ends, until ctx ends.

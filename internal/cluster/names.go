@@ -19,8 +19,8 @@ const (
 	// claimsAtOnce is how many names a node claims at a time, and how many it releases. If thousands of
 	// clients connect and leave at once, the messages of others must not wait behind all their names.
 	claimsAtOnce = 32
-	// tombstone is how long the log stores that a key was deleted. A link that reads the log again
-	// from where it was ends before that. A new link has to read all tombstones.
+	// tombstone is how long the log stores that a key was deleted. A link that falls so far behind
+	// ends, see [link.noteLease]. A new link has to read all tombstones.
 	tombstone = time.Minute
 	// numbersEach is how many numbers in given names each node has (P-20). A node that needs
 	// more continues with those of another node, and skips names in use.
@@ -237,6 +237,9 @@ func (l *link) apply(e Entry) (backlog int) {
 	if had != nil && had.identity == l.room.self {
 		l.lost(had)
 	}
+	if e.Key == l.room.self.lease() && !e.Deleted {
+		l.noteLease(e.Time)
+	}
 	if id, ok := leaseOf(e.Key); ok && e.Deleted {
 		bury := func() {
 			l.presence.bury(id, e.Sequence)
@@ -250,6 +253,15 @@ func (l *link) apply(e Entry) (backlog int) {
 	}
 	l.applied.move(e.Sequence)
 	return 0
+}
+
+// noteLease ends the link if the node has stood still for so long that it may have missed
+// tombstones. No request fails then, and the node's own clock may have stood still too.
+func (l *link) noteLease(stored time.Time) {
+	if !l.renewed.IsZero() && stored.Sub(l.renewed) > l.room.opts.Lease+tombstone/2 {
+		l.fail(errors.New("the node has stood still"))
+	}
+	l.renewed = stored
 }
 
 // gained gives one of our connections the name that the log has brought for it.

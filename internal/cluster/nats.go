@@ -54,7 +54,7 @@ type NATS interface {
 	// begins with the newest entry of each key. The error is [ErrLost] if the log ends
 	// before the sequence.
 	Follow(ctx context.Context, from Log, sequence uint64) (<-chan Entry, error)
-	// Read returns up to n entries of the log of messages from a sequence on.
+	// Read returns up to n entries of the log of messages from a sequence on; fewer if they are long.
 	Read(ctx context.Context, from uint64, n int) ([]Entry, error)
 	// Extent describes the log of messages.
 	Extent(ctx context.Context) (Extent, error)

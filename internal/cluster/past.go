@@ -82,11 +82,18 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 		return nil, cmp.Or(err, history.ErrUnreachable)
 	}
 	var newer []history.Message
+	blocks, size := a.blocksFor(n), 0
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
-		from := max(p.has.First, to-min(to, a.blocksFor(n))+1)
-		if _, err := p.read(from, to, 0, id); err != nil {
+		from := max(p.has.First, to-min(to, blocks)+1)
+		next, err := p.read(from, to, 0, id)
+		if err != nil {
 			return nil, err
 		}
+		if next <= to { // the blocks are long, and the newest are missing: ask for fewer
+			blocks, p.found, p.size = next-from, nil, size
+			continue
+		}
+		blocks, size = min(2*blocks, a.blocksFor(n)), p.size
 		newer, p.found = append(p.found, newer...), nil
 		to = from - 1
 	}

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,29 @@ func TestShortPageReadsLittle(t *testing.T) {
 		got := history(t, one, page)
 		if read := sent() - before; read > 15*size || !strings.HasPrefix(got, "history 1\n") {
 			t.Errorf("%+v: %d bytes for %.20q", page, read, got)
+		}
+	}
+}
+
+// Long messages arrive in pieces, so that other answers can pass. A page still has all that fit,
+// without a hole.
+//
+// Rules: X-6
+func TestLongMessagesAreReadInPieces(t *testing.T) {
+	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{Remember: 1})
+	a := join(t, one)
+	for i := range 100 {
+		a.says(fmt.Sprintf("<%d>%s", i, strings.Repeat("x", 45_000)))
+	}
+	if entries, err := one.ReadMessages(t.Context(), 100); err != nil || len(entries) == 0 || len(entries) > 30 {
+		t.Errorf("one read has %d entries: %v", len(entries), err)
+	}
+	for first, page := range map[int]proto.Page{0: {Range: proto.Since, ID: 1, N: 100}, 77: {N: 100}} {
+		lines := strings.Split(history(t, one, page), "\n")
+		for i := range 23 {
+			if len(lines) != 25 || !strings.Contains(lines[1+i], fmt.Sprintf("<%d>", first+i)) {
+				t.Fatalf("%+v: %d lines: %.70q", page, len(lines), lines)
+			}
 		}
 	}
 }
