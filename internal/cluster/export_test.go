@@ -155,6 +155,6 @@ func (p *presence) Find(name string) (identity, bool) {
 
 func (f *fence) Pass(do func() error) error { return f.pass(do) }
 
-func (p *pace) Pause(now time.Time, newest Entry, bytes int) time.Duration {
-	return p.pause(now, newest, bytes)
+func (p *pace) Pause(now time.Time, newest Entry, fetched, bytes int) time.Duration {
+	return p.pause(now, newest, fetched, bytes)
 }

@@ -172,7 +172,7 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 			for e := range entries {
 				newest, backlog := l.applyAll(e, entries, apply)
 				from = newest.Sequence + 1
-				if d := p.pause(time.Now(), newest, backlog); d > 0 && !l.pause(d) {
+				if d := p.pause(time.Now(), newest, len(entries), backlog); d > 0 && !l.pause(d) {
 					for range entries { // the next link delivers them, at its pace
 					}
 					return

@@ -18,13 +18,14 @@ type pace struct {
 }
 
 // pause returns how long to wait after delivering so many bytes of backlog, up to an entry. The
-// backlog is over only when nothing is pending. A node that began slowly again whenever it was
-// nearly there would never catch up.
-func (p *pace) pause(now time.Time, newest Entry, bytes int) time.Duration {
-	if newest.Pending == 0 {
+// backlog is over only when nothing is pending in NATS, and no fetched entry waits here. A node that
+// began slowly again whenever it was nearly there would never catch up.
+func (p *pace) pause(now time.Time, newest Entry, fetched, bytes int) time.Duration {
+	if newest.Pending == 0 && fetched == 0 {
 		*p = pace{}
+		return 0
 	}
-	if bytes == 0 || newest.Pending == 0 {
+	if bytes == 0 {
 		return 0
 	}
 	if p.began.IsZero() {

@@ -26,15 +26,15 @@ func TestPace(t *testing.T) {
 			began := now
 			for range c.bursts {
 				for range c.mebibytes << 20 / piece {
-					now = now.Add(max(p.Pause(now, cluster.Entry{Time: sent, Pending: 1}, piece), 0))
+					now = now.Add(max(p.Pause(now, cluster.Entry{Time: sent, Pending: 1}, 0, piece), 0))
 				}
-				p.Pause(now, cluster.Entry{Time: sent, Pending: 1}, 0) // an entry that is not quite old enough
+				p.Pause(now, cluster.Entry{Time: sent}, 1, 0) // not quite old enough, and the newest when NATS sent it
 				sent = sent.Add(c.gap)
 			}
 			if took := now.Sub(began); took != c.want {
 				t.Errorf("%s: took %v, want %v", name, took, c.want)
 			}
-			p.Pause(now, cluster.Entry{Time: now}, 0)
+			p.Pause(now, cluster.Entry{Time: now}, 0, 0)
 		}
 	}
 }
