@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/internal/loop"
 	"parley/internal/session"
 )
 
@@ -56,5 +57,41 @@ func TestAReadThatWrites(t *testing.T) {
 	case <-h.ended:
 	case <-time.After(20 * time.Second):
 		t.Error("the connection is still open")
+	}
+}
+
+// framed is a connection that can end without EOF, as a WebSocket does with a close frame.
+type framed struct {
+	net.Conn
+	end chan func()
+}
+
+func (f framed) OnEnd(report func()) { f.end <- report }
+
+// brittle is a session that ends as soon as nothing can be sent to it.
+type brittle struct{ loop.Peer }
+
+func (b brittle) Broken(now time.Time) { b.Lost(now) }
+
+// After a close frame, nobody reads the answer for which a session waits.
+//
+// Rules: P-11, P-90
+func TestCloseFrameDuringARequest(t *testing.T) {
+	h := open(t, "as guests")
+	near, far := net.Pipe()
+	defer far.Close()
+	nc := framed{near, make(chan func(), 1)}
+	h.loop.Post(func() { h.mute = true })
+	go h.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return brittle{h.serve(c)} })
+	for _, lines := range []string{"history\n", "users\n"} { // the second read shows that the first is handled
+		if _, err := io.WriteString(far, lines); err != nil {
+			t.Fatal(err)
+		}
+	}
+	(<-nc.end)()
+	select {
+	case <-h.ended:
+	case <-time.After(20 * time.Second):
+		t.Error("the session still waits")
 	}
 }

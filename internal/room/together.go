@@ -127,10 +127,12 @@ func (r *Together) leave(m *Member) (left bool) {
 	return left
 }
 
-// broken ends deliveries to m. Its last lines may still wait for the cluster.
+// broken ends deliveries to m, and its wait for an answer. Its last lines may still wait for the
+// cluster.
 func (r *Together) broken(m *Member) {
 	if m.in != nil {
 		r.cluster.Skip(m.in)
+		m.giveUp()
 	}
 }
 

@@ -24,7 +24,7 @@ type nodes struct {
 // Join gives every member the same name.
 func (*nodes) Join(_ hub.Recipient, _ func() bool, reply func(*hub.Member, string)) (giveUp func()) {
 	reply(new(hub.Member), "amy")
-	return nil
+	return func() {}
 }
 
 func (*nodes) Users() []byte { return []byte("users amy\n") }
@@ -238,6 +238,8 @@ type leaver struct {
 	left int
 }
 
+func (*leaver) Skip(*hub.Member) {}
+
 func (l *leaver) Leave(_ *hub.Member, reply func()) { l.left++; reply() }
 
 // A node that is behind takes long for users and inbox. They have no effect, so a client that has
@@ -258,6 +260,27 @@ func TestEndedMemberStopsWaitingForOtherNodes(t *testing.T) {
 		}
 		if l.left != 1 || !l.gaveUp {
 			t.Errorf("%q: it has left %d times; it has given up: %v", line, l.left, l.gaveUp)
+		}
+	}
+}
+
+// The same holds after a close frame, which is an orderly end.
+//
+// Rules: P-11, P-90
+func TestBrokenMemberStopsWaitingForOtherNodes(t *testing.T) {
+	for _, line := range []string{"users\n", "inbox\n"} {
+		var m room.Member
+		var posted []func()
+		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
+		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Receive(time.Now(), []byte(line))
+		m.Broken(time.Now())
+		m.EOF(time.Now())
+		for _, f := range posted {
+			f()
+		}
+		if l.left != 1 {
+			t.Errorf("%q: it has left %d times", line, l.left)
 		}
 	}
 }
