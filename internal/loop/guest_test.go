@@ -93,5 +93,6 @@ func TestCloseFrameDuringARequest(t *testing.T) {
 	case <-h.ended:
 	case <-time.After(20 * time.Second):
 		t.Error("the session still waits")
+		h.loop.Post(func() { h.last.Lost(h.loop.Now()); h.last.conn.Touch() })
 	}
 }
