@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 )
 
 // TestHostileTexts sends HTML, control characters and other tricks. The page shows them as
@@ -141,7 +143,7 @@ func TestLongTexts(t *testing.T) {
 	// paragraphs of ordinary words. Each time is the best of eight.
 	lay := func(text string) float64 {
 		t.Helper()
-		return get[float64](tb, fmt.Sprintf(`import("/assets/log.js").then(({ messageText }) => {
+		return get[float64](tb, fmt.Sprintf(`import("/assets/log.js").then(({ messageTexts }) => {
 			const lay = (make) => {
 				const box = document.createElement("div");
 				document.querySelector("#log").append(box);
@@ -155,7 +157,7 @@ func TestLongTexts(t *testing.T) {
 				return Math.min(...took);
 			};
 			const words = () => Object.assign(document.createElement("p"), { className: "text", textContent: "some words ".repeat(90) });
-			return lay(() => messageText(%s)) / lay(words);
+			return lay(() => [...messageTexts([{ text: %s }]).values()][0]) / lay(words);
 		})`, quote(text)))
 	}
 	for i, text := range long() {
@@ -301,17 +303,32 @@ func again(s *server, c *client) *client {
 func TestManyDifferentCharacters(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	c, next := s.user("eve"), '\u4e00'
-	for range 12 {
-		text := make([]rune, 500)
-		for i := range text {
-			text[i] = next
-			next++
+	c.request("stamp", "modeok") // answers wait for the disk
+	send := func(prefix string) {
+		for range 15 {
+			text := make([]rune, 450)
+			for i := range text {
+				text[i] = next
+				next++
+			}
+			c.request("msg "+prefix+string(text), "msgok")
 		}
-		c.request("msg "+string(text), "msgok")
 	}
+	send("marked " + strings.Repeat("\u200e", 1000)) // the log does not show these marks
 	tb := s.open(1280, 800)
-	tb.wait(texts + `.length === 12`)
-	if got := get[int](tb, texts+`[0].length`); got != 100+len("Show all") {
-		t.Errorf("a message has %d characters, want 100 and a button", got)
+	folds := func(view, word string) {
+		shown := fmt.Sprintf(`[...document.querySelectorAll(%q)].map((e) => e.textContent).filter((s) => s.includes(%q))`, view, word)
+		tb.wait(shown + `.length >= 15`)
+		if got := get[int](tb, shown+`.at(-1).length`); got > 100+len("Show all") {
+			t.Errorf("%s has %d characters, want 100 and a button", view, got)
+		}
 	}
+	folds("#log .text", "marked")
+	send("bare ")
+	tb.wait(texts + `.length === 30`)
+	tb.click("#show-wire")
+	folds("#wire-lines .raw", "bare")
+	tb.click("#show-search")
+	tb.do(chromedp.SendKeys(chromedp.CSS("#search-words"), "marked\r"))
+	folds("#search-list .text", "marked")
 }

@@ -2,7 +2,7 @@
 // on the message and on the one before it. While the user reads, the position stays.
 import { arrange, button, byId, el, face, write } from "./dom.js";
 import { Scroll } from "./scroll.js";
-import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay } from "./text.js";
+import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, visibleOf } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 /** @typedef {import("./chat.js").Conversation} Conversation */
@@ -15,18 +15,6 @@ const together = 5 * 60_000;
 /** If more messages than this appear at once, they are history, not news. */
 const maxAnnounced = 5;
 
-/** Characters of a long message that are visible before "Show all". */
-const folded = 1000;
-
-/**
- * Long messages that appear at once share this many characters, but each gets minFolded.
- * A browser takes seconds to lay out a million letters that alternate between two scripts.
- */
-const foldedTogether = 200_000;
-const minFolded = 100;
-/** Beyond so many different characters, each gets only minFolded. The browser looks for a font for each one. */
-const maxDifferent = 5000;
-
 /** Older messages load when the user is this near to the top, in pixels. */
 const nearTop = 600;
 
@@ -34,12 +22,6 @@ const nearTop = 600;
 const maxDrawn = 1000;
 /** It draws another part of the conversation when the user is within this many messages of an edge. */
 const nearEdge = 150;
-
-/** Returns how many characters are visible of long messages that appear at once. @param {Message[]} long */
-function visibleOf(long) {
-  const share = Math.max(minFolded, Math.min(folded, foldedTogether / long.length));
-  return new Set(long.map((m) => m.text.slice(0, share)).join("")).size > maxDifferent ? minFolded : share;
-}
 
 export class LogView {
   /** @type {Map<Message, { element: HTMLElement, classes: string }>} */
@@ -235,15 +217,15 @@ export class LogView {
     const me = this.#chat.me.name;
     const renamed = me !== this.#me;
     this.#me = me;
-    const long = messages.filter((m) => m.text.length > minFolded && !this.#drawn.has(m));
-    const visible = visibleOf(long);
+    const fresh = messages.filter((m) => !this.#drawn.has(m));
+    const texts = messageTexts(fresh, () => this.#expanded());
     let before = c.messages[start - 1] ?? null;
     for (const m of messages) {
       let known = this.#drawn.get(m);
       // A search for our name in all texts would take too long for one frame.
       const mentioned = renamed ? undefined : known?.classes.endsWith("mention");
       const classes = messageClasses(m, before, c.firstNew === m, me, mentioned);
-      if (known?.classes !== classes) known = { element: this.#message(c, m, classes, visible), classes };
+      if (known?.classes !== classes) known = { element: this.#message(c, m, classes, texts.get(m)), classes };
       this.#update(known.element, m);
       drawn.set(m, known);
       before = m;
@@ -269,9 +251,9 @@ export class LogView {
    * @param {Conversation} c
    * @param {Message} m
    * @param {string} classes
-   * @param {number} visible characters before "Show all"
+   * @param {HTMLElement} [text] if the message is not drawn yet
    */
-  #message(c, m, classes, visible) {
+  #message(c, m, classes, text) {
     const e = el("div", `message ${classes}`);
     const has = new Set(classes.split(" "));
     if (has.has("day")) e.append(el("div", "rule day", el("span")));
@@ -283,7 +265,7 @@ export class LogView {
     if (has.has("head")) e.append(face(m.from), sender(m.from, has.has("mine") ? el("span", "you", "you") : "", time));
     else e.append(time, el("span", "hidden", `${m.from}: `));
     // A text never changes, and the user may have pressed "Show all" in the old element.
-    e.append(this.#drawn.get(m)?.element.querySelector(".text") ?? messageText(m.text, visible, () => this.#expanded()));
+    e.append(text ?? this.#drawn.get(m)?.element.querySelector(".text") ?? "");
     if (has.has("refused")) e.append(this.#refusal(c, m));
     return e;
   }
@@ -398,15 +380,24 @@ export function messageClasses(m, before, firstNew, me, mentioned = mentions(m.t
 export const sender = (name, ...more) => el("div", "sender", el("bdi", `name hue-${hue(name)}`, name), ...more);
 
 /**
- * Makes the text of a message, or the beginning of a long one.
- * @param {string} text
- * @param {number} [visible] characters before "Show all"
+ * Makes the texts of messages that appear at once, or the beginnings of long ones.
+ * @param {{ text: string }[]} messages
  * @param {() => void} [expanded] is called after "Show all"
  */
-export function messageText(text, visible = folded, expanded = () => {}) {
+export function messageTexts(messages, expanded = () => {}) {
+  const texts = messages.map((m) => ordered(m.text));
+  const visible = visibleOf(texts);
+  return new Map(messages.map((m, i) => [m, messageText(texts[i], visible, expanded)]));
+}
+
+/**
+ * @param {string} all
+ * @param {number} visible characters before "Show all"
+ * @param {() => void} expanded
+ */
+function messageText(all, visible, expanded) {
   const e = el("p", "text");
   e.dir = "auto";
-  const all = ordered(text);
   e.append(...parts(all, visible));
   if (e.textContent !== all) {
     const more = button("small", "Show all", () => {

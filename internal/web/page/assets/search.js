@@ -1,6 +1,6 @@
 // The search dialog.
 import { byId, el, write } from "./dom.js";
-import { messageText, sender } from "./log.js";
+import { messageTexts, sender } from "./log.js";
 import { plural } from "./protocol.js";
 import { clock, day } from "./text.js";
 
@@ -29,10 +29,11 @@ export class SearchView {
   /** @param {Line[]} lines */
   #show(lines) {
     write(this.#status, lines.length > 0 ? `${plural(lines.length, "message")}, best matches first` : "No messages found.");
+    const texts = messageTexts(lines);
     this.#list.replaceChildren(
       ...lines.map((line) => {
         const when = line.time ?? new Date(0);
-        return el("li", "", sender(line.from, el("time", "", `${day(when)}, ${clock(when)}`)), messageText(line.text));
+        return el("li", "", sender(line.from, el("time", "", `${day(when)}, ${clock(when)}`)), texts.get(line) ?? "");
       }),
     );
     this.#list.scrollTop = 0;

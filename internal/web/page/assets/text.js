@@ -35,6 +35,30 @@ export function pieces(text, visible = text.length) {
   return found;
 }
 
+/** Characters of a long text that are visible until the user asks for all. */
+const folded = 1000;
+
+/**
+ * Long texts that appear at once share this many characters, but each gets minFolded.
+ * A browser takes seconds to lay out a million letters that alternate between two scripts.
+ */
+const foldedTogether = 200_000;
+const minFolded = 100;
+/** Beyond so many different characters, each gets only minFolded. The browser looks for a font for each one. */
+const maxDifferent = 5000;
+
+/**
+ * Returns how many characters are visible of each of the texts that appear at once. Every view
+ * of messages must ask, or the messages of one sender can freeze the page.
+ * @param {string[]} texts exactly as the view shows them
+ * @param {number} [most] characters of each
+ */
+export function visibleOf(texts, most = folded) {
+  const long = texts.filter((text) => text.length > minFolded);
+  const share = Math.max(minFolded, Math.min(most, Math.floor(foldedTogether / long.length)));
+  return new Set(long.map((text) => text.slice(0, share)).join("")).size > maxDifferent ? minFolded : share;
+}
+
 /**
  * Splits a text into strings of at most about 100 characters, between words if possible.
  * To break a long word into lines, browsers shape the rest of its text node again for each

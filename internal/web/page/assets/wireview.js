@@ -2,7 +2,7 @@
 import { byId, el, write } from "./dom.js";
 import { explain } from "./protocol.js";
 import { Scroll } from "./scroll.js";
-import { spelled } from "./text.js";
+import { spelled, visibleOf } from "./text.js";
 
 /** @typedef {"in" | "out" | "note"} Direction */
 
@@ -10,13 +10,10 @@ import { spelled } from "./text.js";
 const maxLines = 500;
 
 /**
- * The view shows this many characters of a line until its row has the focus. Some long
- * lines, such as alternating Hebrew and Latin letters, take the browser a tenth of a second.
+ * The view shows at most this many characters of a line until its row has the focus. Some
+ * long lines, such as alternating Hebrew and Latin letters, take the browser a tenth of a second.
  */
 const folded = 500;
-
-/** @param {string} line */
-const beginning = (line) => (line.length > folded ? `${line.slice(0, folded)}…` : line);
 
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });
 
@@ -37,12 +34,12 @@ export class WireView {
     list.addEventListener("mouseover", ({ target }) => this.#explain(rowOf(target)));
     list.addEventListener("focusin", ({ target }) => {
       const row = rowOf(target);
-      show(row, (line) => line);
+      show(row, "line");
       this.#select(row);
       this.#explain(row);
     });
     list.addEventListener("focusout", ({ target }) => {
-      show(rowOf(target), beginning);
+      show(rowOf(target), "beginning");
       this.#scroll.follow();
     });
     list.addEventListener("keydown", (event) => this.#move(event));
@@ -59,17 +56,22 @@ export class WireView {
     if (this.#pending.length > maxLines) this.#pending.shift();
   }
 
-  /** @param {{ at: Date, direction: Direction, line: string }} pending */
-  #row({ at, direction, line }) {
+  /**
+   * @param {{ at: Date, direction: Direction }} pending
+   * @param {string} whole the line
+   * @param {number} visible characters of it
+   */
+  #row({ at, direction }, whole, visible) {
     const sign = el("span", "sign", { in: "←", out: "→", note: "·" }[direction]);
     sign.ariaLabel = { in: "from the server", out: "to the server", note: "connection" }[direction];
     sign.role = "img";
-    const whole = spelled(line);
-    const raw = el("bdi", "raw", beginning(whole));
+    const beginning = whole.length > visible ? `${whole.slice(0, visible)}…` : whole;
+    const raw = el("bdi", "raw", beginning);
     raw.dir = "ltr";
     const row = el("li", direction, el("time", "", time.format(at)), sign, raw);
     row.dataset.direction = direction;
     row.dataset.line = whole;
+    row.dataset.beginning = beginning;
     row.tabIndex = -1;
     return row;
   }
@@ -78,7 +80,9 @@ export class WireView {
     const list = this.#list;
     if (this.#drawer.hidden || this.#hold.checked || this.#scroll.held || this.#pending.length === 0) return;
     const focused = list.contains(document.activeElement);
-    list.append(...this.#pending.splice(0).map((pending) => this.#row(pending)));
+    const lines = this.#pending.map(({ line }) => spelled(line));
+    const visible = visibleOf(lines, folded);
+    list.append(...this.#pending.splice(0).map((pending, i) => this.#row(pending, lines[i], visible)));
     while (list.children.length > maxLines) list.firstElementChild?.remove();
     // Tab reaches one row; the arrow keys reach the others.
     if (!list.querySelector('[tabindex="0"]')) {
@@ -126,11 +130,11 @@ export class WireView {
 }
 
 /**
- * Shows the part of a row's line that part returns.
+ * Shows a row's whole line, or its beginning.
  * @param {HTMLElement | null | undefined} row
- * @param {(line: string) => string} part
+ * @param {"line" | "beginning"} part
  */
 function show(row, part) {
   const raw = row?.querySelector(".raw");
-  if (raw) write(raw, part(row?.dataset.line ?? ""));
+  if (raw) write(raw, row?.dataset[part] ?? "");
 }
