@@ -191,24 +191,27 @@ export class Chat {
     if (line.from === this.me.name && !line.privately && !this.me.sure) this.#notMe(line.from);
     const c = this.conversation(line.privately ? line.from : room);
     const m = this.#add(c, line);
-    if (m && c.name === room) {
-      m.gap = this.gapNext;
-      this.gapNext = false;
-    }
+    if (m && c.name === room) this.#takeGap(m);
     if (m) this.#markNew(c, m);
     this.#limit(c);
     this.onchange();
   }
 
+  /** @param {Message} m the next public message */
+  #takeGap(m) {
+    m.gap ||= this.gapNext;
+    this.gapNext = false;
+  }
+
   /**
    * Adds a block of history. Messages with an ID greater than after are new to the user.
    * @param {Line[]} lines
-   * @param {{ gap?: boolean, after?: number }} options
+   * @param {number} after
    */
-  addHistory(lines, { gap = false, after = Infinity } = {}) {
-    for (const [i, line] of lines.entries()) {
+  addHistory(lines, after) {
+    for (const line of lines) {
       const m = this.#add(this.room, line);
-      if (m && i === 0) m.gap = gap;
+      if (m) this.#takeGap(m);
       if (m && m.id > after) this.#markNew(this.room, m, after);
     }
     this.onchange();
@@ -236,7 +239,8 @@ export class Chat {
   #add(c, line) {
     if (c.has(line.id)) return null;
     // The server got this message of ours before the connection was lost, or answered with ID 0.
-    const lacksID = (/** @type {Message} */ m) => m.state === "unsure" || (m.state === "sent" && m.mine && m.id === 0);
+    const lacksID = (/** @type {Message} */ m) =>
+      m.state === "unsure" || (m.state === "sent" && m.mine && m.id === 0 && m.time.getTime() === line.time?.getTime());
     const own = line.id > 0 && c.messages.find((m) => lacksID(m) && m.from === line.from && m.text === line.text);
     if (own) {
       this.confirm(c, own, line);
@@ -347,6 +351,7 @@ export class Chat {
     m.at = id || m.at;
     m.time = time ?? m.time;
     m.state = "sent";
+    if (id > 0) this.#takeGap(m);
     c.insert(m);
     this.onchange();
   }

@@ -114,8 +114,8 @@ export class Session {
         break;
       }
       const { line, block } = await this.#wire.request(`history since ${last}`);
-      chat.gapNext = line.kind !== "block"; // the server had no time for this request (X-10)
-      chat.addHistory(block, { gap: line.gap, after: from });
+      chat.gapNext = line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
+      chat.addHistory(block, from);
       last = block.at(-1)?.id ?? last;
       // In a busy room there is always another one, but soon the live messages continue the block.
       more = block.length > 0 && !this.#deferred?.some(({ id }) => id > 0 && id <= last);
@@ -146,7 +146,8 @@ export class Session {
     }
     const newest = block.at(-1)?.id ?? last;
     if (missedMany || newest < last) this.#chat.clearHistory();
-    this.#chat.addHistory(block, { gap: last > 0 && !missedMany, after: last || this.lastRead });
+    this.#chat.room.complete = false; // there may be more than one block, even if the room was empty before
+    this.#chat.addHistory(block, last || this.lastRead);
     return newest;
   }
 

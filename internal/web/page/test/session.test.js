@@ -11,6 +11,7 @@ let chat, session, refusal;
 
 const texts = (name = room) => chat.conversation(name).messages.map((m) => m.text);
 const states = (name = room) => chat.conversation(name).messages.map((m) => m.state);
+const gaps = () => chat.room.messages.map((m) => m.gap);
 
 beforeEach(() => {
   stopTime(Date.parse("2026-11-22T16:50:00Z"));
@@ -105,10 +106,7 @@ test("a gap in the history is marked (X-7)", async () => {
   await greet(["history 1", line(11, "bob", "a")]);
   await greetAgain(["history 1 gap", line(20, "bob", "z")]);
   await socket.receive("history 0");
-  assert.deepEqual(
-    chat.room.messages.map((m) => m.gap),
-    [false, true],
-  );
+  assert.deepEqual(gaps(), [false, true]);
 });
 
 test("if the server cannot answer a request for history, the gap is marked (X-10)", async () => {
@@ -164,6 +162,43 @@ test("after a restart with an earlier clock and no history, new messages follow 
   await greetAgain(["history 1", line(5, "bob", "e")]);
   assert.deepEqual(socket.sent, ["history since 5"]);
   assert.deepEqual(texts(), ["a", "b", "c", "d", "e"]);
+});
+
+test("if the room was empty before a lost connection, all missed messages can load", async () => {
+  await greet(["history 0"]);
+  session.loadOlder();
+  await socket.receive("history 0");
+  await greetAgain(["history 1", line(12, "bob", "b")]);
+  session.loadOlder();
+  assert.equal(socket.sent.at(-1), "history before 12 100");
+});
+
+test("after a restart without history, the next message has the gap, whenever it comes (X-7)", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  await greetAgain(["history 0 gap"]);
+  await socket.receive("history 0");
+  await greetAgain(["history 0"]);
+  await greetAgain(["history 1", line(20, "bob", "b")]);
+  await socket.receive(line(21, "bob", "c"));
+  assert.deepEqual(gaps(), [false, true, false]);
+});
+
+test("our own message can have the gap", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  await greetAgain(["cmderr too many requests"]);
+  session.send(chat.room, "mine");
+  await socket.receive("msgok 1 20 2026-11-22T16:49:00.020Z");
+  await greetAgain(["history 0"]);
+  assert.deepEqual(gaps(), [false, true]);
+});
+
+test("after a restart, another person may have our old name and repeat our words", async () => {
+  await greet(["history 0"]);
+  session.send(chat.room, "hi");
+  await socket.receive("msgok 1 11 2026-11-22T16:49:00.011Z");
+  await greetAgain(["history 0 gap"], { users: "users Anonymous8" });
+  await socket.receive("history 0", line(20, "Anonymous7", "hi"));
+  assert.deepEqual(texts(), ["hi", "hi"]);
 });
 
 test("after a reconnect the page logs in with the old name as soon as it is free", async () => {
