@@ -118,6 +118,24 @@ func TestChatPlainPublishesNoPrivatePaste(t *testing.T) {
 	hears(t, bot, client.Message{Text: "two", Private: true})
 }
 
+func TestChatPlainLabelWorksOnlyInItsLine(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address, "--plain")
+	const secret = pasteStart + "for\ryou" + pasteEnd
+	c.shows(`\n>`)
+	c.press(secret + "\x15[paste 1: 2 lines] \ufffdpaste 1: 2 lines]\r") // Ctrl+U
+	hears(t, bot, client.Message{Text: "[paste 1: 2 lines] ?paste 1: 2 lines]"})
+	c.press("/mgs bot " + secret + "\r")
+	c.shows(`(?s)no /mgs.*> /mgs bot \[paste 2: 2 lines\]`)
+	c.press("\x01\x04\x04\x04\x04/msg\r") // Ctrl+A and Ctrl+D
+	hears(t, bot, client.Message{Text: "for you", Private: true})
+	c.press("\x1b[A\x01" + strings.Repeat("\x04", len("/msg bot ")) + "\r") // the previous line without its command
+	c.shows(`(?s)paste it again.*> \[paste 2`)
+	c.press("\x15end\r")
+	hears(t, bot, client.Message{Text: "end"})
+}
+
 func TestChatRefusesPasteWithoutEditor(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)

@@ -77,7 +77,7 @@ func (k *Keys) key() (string, error) {
 	switch {
 	case string(r) == escape:
 		return k.sequence(), nil
-	case r == utf8.RuneError: // an editor would wait for the rest of it
+	case r == utf8.RuneError: // an editor would wait for the rest of it, and plain mode reserves it
 		return "?", nil
 	}
 	return string(r), err

@@ -29,7 +29,7 @@ func newEditor(in *os.File, out io.Writer, complete completer, pasted *pastes) (
 	}
 	screen := &leftEdge{in: terminal.Unmarked(in, pasted.insert, pasted.hold), out: out}
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
-		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete,
+		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete, Painter: paint,
 		FuncFilterInputRune: func(r rune) (rune, bool) {
 			if r == readline.CharCtrlZ {
 				e.suspend(true)

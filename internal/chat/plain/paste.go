@@ -16,10 +16,19 @@ import (
 // longestInserted limits the bytes of a paste in the editor, which copies its line for each one.
 const longestInserted = 2000
 
-// pastes are the texts for which the editor has only a label.
+// labelStart begins each label, and [paint] shows it as a bracket. Nobody can type or paste a
+// label, because [terminal.Keys] replaces this character.
+const labelStart = utf8.RuneError
+
+func paint(line []rune, _ int) []rune {
+	return []rune(strings.ReplaceAll(string(line), string(labelStart), "["))
+}
+
+// pastes are the texts for which the editor's current line has only a label.
 type pastes struct {
-	mu    sync.Mutex // guards pairs
+	mu    sync.Mutex // guards the rest
 	pairs []string   // label, text, label, text
+	count int        // of all labels, so that one from the input history matches no later paste
 }
 
 // insert returns one short line itself, and a label for more. A line that begins with two slashes
@@ -37,7 +46,8 @@ func (p *pastes) hold(text string) string { return p.label(text, len(terminal.Li
 func (p *pastes) label(text string, lines int) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	label := fmt.Sprintf("[paste %d: %s]", len(p.pairs)/2+1, chat.Count(lines, "line"))
+	p.count++
+	label := fmt.Sprintf("%cpaste %d: %s]", labelStart, p.count, chat.Count(lines, "line"))
 	p.pairs = append(p.pairs, label, text)
 	return label
 }
@@ -57,31 +67,40 @@ func (p *pastes) expand(line string) string {
 	return strings.NewReplacer(p.pairs...).Replace(line)
 }
 
+func (p *pastes) forget() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.pairs = nil
+}
+
 // submit is [chat.Chat.Enter] for a line that may have labels. It runs no command from
 // them, but leaves one that the user may have typed in the editor.
 func (d *display) submit(line string) error {
-	text := d.pastes.expand(line)
-	if text == line {
+	if d.editor == nil || !strings.ContainsRune(line, labelStart) {
+		d.pastes.forget()
 		return d.Enter(line)
 	}
-	first, rest := chat.CutCommand(text)
-	err := d.submitPasted(line, first)
-	switch command, args := chat.Split(strings.TrimSpace(first)); {
-	case rest == "":
+	first, rest := chat.CutCommand(d.pastes.expand(line))
+	if err := d.submitPasted(line, first); err != nil {
+		d.editor.SetDefault(line) // after "/mgs bob", the rest alone would go to everyone
 		return err
-	case err != nil: // after "/mgs bob", the rest alone would go to everyone
-		rest = text
-	case command == "/msg" && chat.IsCommand(line): // the rest may be for the same person
-		name, _ := chat.Split(args)
-		err = d.Enter("/msg " + name)
+	}
+	if d.pastes.forget(); rest == "" {
+		return nil
 	}
 	d.editor.SetDefault(d.pastes.show(rest))
-	return err
+	if command, args := chat.Split(strings.TrimSpace(first)); command == "/msg" && chat.IsCommand(line) {
+		name, _ := chat.Split(args)
+		return d.Enter("/msg " + name) // the rest may be for the same person
+	}
+	return nil
 }
 
 // submitPasted runs or sends a text, which the editor has shown as line.
 func (d *display) submitPasted(line, text string) error {
 	switch {
+	case strings.ContainsRune(text, labelStart):
+		return errors.New("a paste is incomplete or from an earlier line; erase it and paste it again")
 	case chat.IsCommand(line): // after "/msg bob ", no line may go to everyone
 		return d.Enter(terminal.OneLine(terminal.Lines(text)))
 	case d.Paste != nil:
