@@ -53,15 +53,19 @@ func TestPresses(t *testing.T) {
 // In the keys, a comma is a pause of 100 ms.
 func TestUnmarked(t *testing.T) {
 	for typed, want := range map[string]string{
-		"a\r,b\r\n,c\r\x04":    "a\rb\rc\r\x04",
-		"a\r\rb\x03,,,,\rc\r":  `a"\r\rb\rc\r"`,
-		"a\nb,c,d,e,,,h,\r":    `a"\rbcde"` + "h\r",
-		"a\r/quit\r,,,,,,\r,b": `a"\r/quit\r"` + "\rb",
-		"a\ré\x7f/b\r\x7f":     `a"\r/b\r"`,
-		"a\rb\rc d\x15/e\r":    `a"\rb\r/e\r"`,
-		"a\r\x1b[31mb\r":       `a"\rb\r"`,
-		"a\r\x1b[A":            "a\r\x1b[A",
-		"a\rb c \x17d\r\x17":   `a"\rb d\r"`,
+		"a\r,b\r\n,c\r\x04":       "a\rb\rc\r\x04",
+		"a\r\rb\x03,,,,\rc\r":     `a"\r\rb\rc\r"`,
+		"a\nb,c,d,e,,,h,\r":       `a"\rbcde"` + "h\r",
+		"a\r/quit\r,,,,,,\r,b":    `a"\r/quit\r"` + "\rb",
+		"a\ré\x7f/b\r\x7f":        `a"\r/b\r"`,
+		"a\rb\rc d\x15/e\r":       `a"\rb\r/e\r"`,
+		"a\r\x1b[31mb\r":          `a"\rb\r"`,
+		"a\r\x1b(B\x1b[mb\r":      `a"\r(Bb\r"`,
+		"a\r\f\x1b[1Gb\r":         `a"\rb\r"`,
+		"a\r\x1b,b":               "a\rb",
+		"a\r\x1b[20,0~b\x1b[201~": "a\rb",
+		"a\r\x1b[A":               "a\r\x1b[A",
+		"a\rb c \x17d\r\x17":      `a"\rb d\r"`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			in, keyboard := io.Pipe()
@@ -72,7 +76,7 @@ func TestUnmarked(t *testing.T) {
 					<-time.After(100 * time.Millisecond)
 				}
 			}()
-			got, err := io.ReadAll(terminal.Unmarked(in, nil, strconv.Quote))
+			got, err := io.ReadAll(terminal.Unmarked(in, terminal.OneLine, strconv.Quote))
 			if string(got) != want || err != nil {
 				t.Errorf("%q: got %q, %v; want %q", typed, got, err, want)
 			}

@@ -12,6 +12,10 @@ import (
 var (
 	anySequence        = regexp.MustCompile(`\x1b(\[[0-?]*[@-~])?`)
 	unfinishedSequence = regexp.MustCompile(`\x1b(\[[0-?]*)?$`)
+
+	// shortCode matches codes in the output of programs, such as that of "tput sgr0". bubbletea
+	// takes each for a key with Alt, and waits 50 ms. That would end a paste without marks.
+	shortCode = regexp.MustCompile(`\x1b([()][0B]|[78=>])`)
 )
 
 // PasteFilter is a terminal whose pastes have only whole characters and whole marks, and no
@@ -40,7 +44,7 @@ func (f *PasteFilter) filter(in string) string {
 	if f.held = unfinished(text); found || !f.pasting && len(f.held) <= len("\x1b[") { // Esc and Alt+[ are keys
 		f.held = ""
 	}
-	if text = strings.TrimSuffix(text, f.held); f.pasting {
+	if text = shortCode.ReplaceAllString(strings.TrimSuffix(text, f.held), ""); f.pasting {
 		text = anySequence.ReplaceAllString(strings.ToValidUTF8(text, "?"), "")
 	}
 	if !found {

@@ -47,7 +47,7 @@ func (u unmarked) next() (string, error) {
 	var paste []byte
 	// Only fast keys prolong the paste. So it ends soon if a user has typed ahead, and goes on.
 	for last, end := time.Now(), time.Now().Add(PasteGap); u.arrives(time.Until(end)); last = time.Now() {
-		if len(paste) == 0 && !u.textFollows() {
+		if len(paste) == 0 && u.keyFollows() {
 			break
 		}
 		if key, _ := u.key(); isText(key) { // arrives has excluded an error
@@ -65,14 +65,16 @@ func (u unmarked) next() (string, error) {
 	return enter, nil
 }
 
-// colour matches the codes with which copied output of a program may begin. No key sends them.
-var colour = regexp.MustCompile(`^\x1b\[[0-9;:]*[mK]`)
+// typedAhead matches the keys that have an effect in an empty line: Ctrl+C, D, P, R, Y and Z, Esc,
+// and the arrow up. It also matches the mark of a paste, even if that has stalled. Copied output of
+// a program may begin with any other control code.
+var typedAhead = regexp.MustCompile(`^([\x03\x04\x10\x12\x19\x1a]|\x1b([\[O]A|\[200~|(\[2?0?0?)?$))`)
 
-// textFollows reports whether the input that has arrived begins like a pasted text.
-func (u unmarked) textFollows() bool {
-	next, _ := u.in.Peek(1)
+// keyFollows reports whether the input that has arrived cannot continue a paste.
+func (u unmarked) keyFollows() bool {
+	_, _ = u.in.Peek(1) // fills the buffer
 	all, _ := u.in.Peek(u.in.Buffered())
-	return isText(string(next)) || colour.Match(all)
+	return typedAhead.Match(all)
 }
 
 // erase applies a key that deletes within the last line. A user who has typed ahead would

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"regexp"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -24,6 +25,10 @@ var (
 	enterKey  = tea.KeyPressMsg{Code: tea.KeyEnter}
 	lineBreak = tea.KeyPressMsg{Code: 'j', Mod: tea.ModCtrl}
 )
+
+// typedAhead matches the keys that a user may press directly after Enter. A line of copied output
+// may begin with any other control code.
+var typedAhead = regexp.MustCompile(`^(esc|backspace|up|down|left|right|pgup|pgdown|f\d|ctrl\+[acdefgknprtuwyz])$`)
 
 // Update implements [tea.Model].
 func (u *unmarked) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
@@ -49,6 +54,9 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	case held && name == lineBreak.String(): // CR LF is one Enter
 		return nil
 	case key.Text == "" && name != "enter" && name != "tab":
+		if held && !typedAhead.MatchString(name) {
+			return nil
+		}
 		return tea.Batch(u.release(enterKey), u.pass(key))
 	case held, fast && now.Before(u.until):
 		u.until = now.Add(terminal.PasteStall)

@@ -11,13 +11,18 @@ import (
 
 // In the keys, a comma is a pause of 100 ms.
 func TestUnmarked(t *testing.T) {
-	special := map[rune]tea.KeyPressMsg{'\r': enterKey, '\n': lineBreak, '\t': {Code: tea.KeyTab}, '<': {Code: tea.KeyLeft}}
+	special := map[rune]tea.KeyPressMsg{
+		'\r': enterKey, '\n': lineBreak, '\t': {Code: tea.KeyTab}, '<': {Code: tea.KeyLeft},
+		'(': {Code: '(', Mod: tea.ModAlt}, '\f': {Code: 'l', Mod: tea.ModCtrl},
+	}
 	for keys, want := range map[string]struct {
 		input string
 		sent  bool
 	}{
 		"a\r,b":                   {"b", true},
 		"a\r\n,":                  {"", true},
+		"a\r(B\r,":                {"a\rB\r", false},
+		"a\r\fb\r,":               {"a\rb\r", false},
 		"a\r<b":                   {"b", true},
 		"/quit\r\rb\t/quit\r,":    {"/quit\r\rb\t/quit\r", false},
 		"a\rb,,,,\r/quit\r,":      {"a\rb\r/quit\r", false},
