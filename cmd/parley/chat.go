@@ -75,7 +75,7 @@ func (f *chatFlags) run(ctx context.Context, w world, name, address string) (err
 	capable := keyboard != nil && display != nil && w.terminal(w.out) != nil
 	if capable && !f.plain && cmp.Or(w.getenv("ACCESSIBLE"), "0") == "0" {
 		return screen.Run(ctx, screen.Options{
-			Options: opts, In: keyboard, Out: w.out, Environ: w.environ,
+			Options: opts, In: keyboard, Out: display, Environ: w.environ,
 			Mouse: f.mouse, Title: f.title, NoColour: w.getenv("NO_COLOR") != "",
 			Background: map[string]color.Color{"dark": color.Black, "light": color.White}[f.theme.value],
 		})

@@ -214,6 +214,21 @@ func TestChatSignals(t *testing.T) {
 	}
 }
 
+// If the terminal takes a character for wider than the program does, a row that wraps can
+// imitate the next one.
+func TestChatTurnsAutowrapOff(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	c := joinChat(t, "alice", address)
+	c.await("no autowrap", func() bool { return !c.wraps() })
+	c.suspends()
+	c.press("日本語\r") // the renderer turns autowrap on after such a row
+	c.shows("alice: 日本語")
+	c.await("no autowrap", func() bool { return !c.wraps() })
+	c.press("\x03")
+	c.exits(exitOK)
+}
+
 func TestChatPlain(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)

@@ -110,13 +110,17 @@ func (c *console) marksPastes() bool {
 	return bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?2004h")) > bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?2004l"))
 }
 
+func (c *console) wraps() bool {
+	return bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?7h")) >= bytes.LastIndex(c.output.Bytes(), []byte("\x1b[?7l"))
+}
+
 // suspends stops the program and continues it, as a shell does.
 func (c *console) suspends() {
 	c.t.Helper()
 	c.program.Process.Signal(syscall.SIGTSTP)
 	c.await("a stopped program and a restored terminal", func() bool {
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.program.Process.Pid))
-		return strings.Contains(string(stat), ") T ") && c.isNormal()
+		return strings.Contains(string(stat), ") T ") && c.isNormal() && c.wraps()
 	})
 	c.program.Process.Signal(syscall.SIGCONT)
 	c.await("raw mode", c.marksPastes)
@@ -124,7 +128,7 @@ func (c *console) suspends() {
 
 func (c *console) exits(code int) {
 	c.t.Helper()
-	c.await("a restored terminal", c.isNormal)
+	c.await("a restored terminal", func() bool { return c.isNormal() && c.wraps() })
 	if err := c.program.Wait(); c.program.ProcessState.ExitCode() != code {
 		c.t.Errorf("got %v, want exit code %d", err, code)
 	}

@@ -16,6 +16,7 @@ func TestClean(t *testing.T) {
 
 		"a\x1b[2J\r\n\u009b\xff":                  `a\x1b[2J\r\n\u009b` + "\ufffd",
 		"\u202eevil\tx":                           `\u202eevil    x`,
+		"\u3248a\U0001d165":                       `\u3248a\U0001d165`,
 		"\u0301a":                                 "a",
 		"e" + strings.Repeat("\u0301", 999):       "e\u0301\u0301\u0301\u0301",
 		"a" + strings.Repeat("\u200b", 999) + "b": `a\u200b\u200b\u200b\u200bb`,

@@ -55,6 +55,8 @@ func escape(text string) string {
 		case invisible > maxInvisible:
 		case r == '\t':
 			b.WriteString("    ")
+		case widerInGlibc(r):
+			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		case strconv.IsGraphic(r) || strings.ContainsRune(joiners, r):
 			b.WriteRune(r)
 		default:
@@ -62,6 +64,12 @@ func escape(text string) string {
 		}
 	}
 	return b.String()
+}
+
+// widerInGlibc reports whether many terminals give a character more cells than package ansi does.
+// The renderer would not erase the end of such a text, which would stay in another sender's row.
+func widerInGlibc(r rune) bool {
+	return r >= 0x3248 && r <= 0x324f || r >= 0x1d165 && r <= 0x1d172
 }
 
 // Clip shortens a text to at most n bytes and an ellipsis.

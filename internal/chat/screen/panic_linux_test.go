@@ -33,7 +33,7 @@ func TestPanicRestoresTerminal(t *testing.T) {
 	defer terminal.Close()
 	output, _ := io.ReadAll(terminal)
 	child.Wait()
-	_, after, _ := strings.Cut(string(output), ansi.ResetModeAltScreenSaveCursor)
+	_, after, _ := strings.Cut(string(output), ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap)
 	modes, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS)
 	if err != nil || modes.Lflag&unix.ECHO == 0 || !strings.Contains(after, "panic: on purpose") {
 		t.Errorf("modes %+v (%v) after %q", modes, err, output)

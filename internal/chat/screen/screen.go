@@ -27,8 +27,8 @@ const (
 // Options of [Run].
 type Options struct {
 	chat.Options
-	In         *os.File  // a terminal
-	Out        io.Writer // the same terminal
+	In         *os.File // a terminal
+	Out        *os.File // the same terminal
 	Environ    []string
 	NoColour   bool
 	Background color.Color // nil: ask the terminal
@@ -40,7 +40,7 @@ type Options struct {
 func Run(ctx context.Context, opts Options) error {
 	m := newModel(opts)
 	settings := []tea.ProgramOption{
-		tea.WithInput(&terminal.PasteFilter{File: opts.In}), tea.WithOutput(opts.Out), tea.WithEnvironment(opts.Environ),
+		tea.WithInput(&terminal.PasteFilter{File: opts.In}), tea.WithOutput(unwrapped{opts.Out}), tea.WithEnvironment(opts.Environ),
 		tea.WithFPS(frameRate), tea.WithoutSignalHandler(),
 	}
 	if opts.NoColour {
