@@ -55,3 +55,11 @@ func TestCatchUpConfirmsAnUnansweredMessage(t *testing.T) {
 		t.Errorf("it is %q, and %d messages are unread", own, c.Current.Unread)
 	}
 }
+
+func TestCatchUpConfirmsAnIndentedMessage(t *testing.T) {
+	c := typed(t, "  hi ")
+	c.answerAll(uplink.ErrUnanswered)
+	if c.Handle(client.Message{Sender: "ann", Text: "  hi"}); c.Failed() != nil {
+		t.Errorf("it is %q", c.Failed())
+	}
+}

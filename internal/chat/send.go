@@ -9,6 +9,7 @@ import (
 
 	"parley/client"
 	"parley/internal/chat/uplink"
+	"parley/proto"
 )
 
 // perhaps begins the failure of a message that has left without an answer.
@@ -75,7 +76,8 @@ func (c *Chat) fail(e *Entry, err error) {
 // failure. Otherwise the user would see it twice after a catch-up, and could send it again.
 func (c *Chat) confirm(m client.Message) bool {
 	i := slices.IndexFunc(c.failed, func(e *Entry) bool {
-		return e.Sender == m.Sender && e.Partner == Everyone && strings.TrimSpace(e.Text) == m.Text && strings.HasPrefix(e.Failure, perhaps)
+		return e.Sender == m.Sender && e.Partner == Everyone && strings.HasPrefix(e.Failure, perhaps) &&
+			strings.TrimSpace(string(proto.AppendText(nil, []byte(e.Text)))) == strings.TrimSpace(m.Text) // P-4, P-9
 	})
 	if i < 0 || m.Private {
 		return false
