@@ -201,3 +201,13 @@ func TestHintEndsAtCtrlD(t *testing.T) {
 	c.await("the end of the question's line", func() bool { return strings.HasSuffix(c.output.String(), "about it. \r\n") })
 	c.exits(exitOK)
 }
+
+// Programs on Windows begin their files with a BOM.
+func TestScriptWithBOMPublishesNothing(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot := joinBot(t, address)
+	runs(t.Context(), t, "\xff\xfe/\x00m\x00s\x00g\x00 \x00b\x00\n\x00", exitNoVerdict, "UTF-16", "chat", "ann@"+address)
+	runs(t.Context(), t, "\ufeff/msg bot\r\nsecret \ufffd\r\n", exitOK, "", "chat", "bob@"+address)
+	hears(t, bot, client.Message{Text: "secret \ufffd", Private: true})
+}

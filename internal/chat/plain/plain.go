@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"sync"
 	"time"
 
@@ -97,11 +98,16 @@ func Run(ctx context.Context, opts Options) (err error) {
 }
 
 // scanner returns a function that reads the next line of in, or returns [io.EOF].
+// A BOM must not hide a command: after "/msg bob", private lines would go to everyone.
 func scanner(in io.Reader) func() (string, error) {
 	lines := bufio.NewScanner(in)
 	return func() (string, error) {
 		if lines.Scan() {
-			return lines.Text(), nil
+			line := strings.TrimPrefix(lines.Text(), "\ufeff")
+			if strings.HasPrefix(line, "\xff\xfe") || strings.HasPrefix(line, "\xfe\xff") {
+				return "", errors.New("the input is UTF-16; save it as UTF-8")
+			}
+			return line, nil
 		}
 		if err := lines.Err(); err != nil {
 			return "", fmt.Errorf("read a line of the input: %w", err)
