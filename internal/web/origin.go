@@ -79,6 +79,9 @@ func splitHost(text string) (host, port string) {
 			host = text[1 : n-1]
 		}
 	}
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.String(), port // browsers write ::ffff:1.2.3.4 as ::ffff:102:304
+	}
 	return strings.TrimSuffix(host, "."), port
 }
 

@@ -204,3 +204,12 @@ func TestParseOrigin(t *testing.T) {
 		}
 	}
 }
+
+// Browsers write the last 32 bits of such an address in hex, and Go with dots.
+func TestMappedAddressAsOrigin(t *testing.T) {
+	for _, text := range []string{"[::ffff:102:304]:8080", "::ffff:1.2.3.4"} {
+		if o, err := web.ParseOrigin(text); err != nil || !o.HasName("[::ffff:102:304]:8080") {
+			t.Errorf("%q is %+v, %v", text, o, err)
+		}
+	}
+}
