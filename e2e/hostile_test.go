@@ -1,10 +1,15 @@
 package e2e
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/performance"
 	"github.com/chromedp/chromedp"
 )
 
@@ -139,33 +144,28 @@ func TestLongTexts(t *testing.T) {
 	tb.waitText("trouble at http://a.example")
 	tb.wait(`document.querySelector("#log .message:last-child a")?.href === "http://b.example/"`)
 	tb.shot("wide-long")
-	// lay returns how much longer the browser takes to lay out 50 such messages than 50
-	// paragraphs of ordinary words. Each time is the best of eight.
+	// cost returns the time in which the browser lays out 50 elements at eight widths.
+	cost := func(element string) time.Duration {
+		t.Helper()
+		tb.run(fmt.Sprintf(`import("/assets/log.js").then(({ messageTexts }) => {
+			window.box = document.querySelector("#log").appendChild(document.createElement("div"));
+			box.append(...Array.from({ length: 50 }, () => %s));
+			box.offsetHeight;
+		})`, element))
+		defer tb.run(`box.remove()`)
+		return tb.layoutTime(`for (let width = 700; width > 300; width -= 50) { box.style.width = width + "px"; box.offsetHeight; }`)
+	}
+	words := cost(`Object.assign(document.createElement("p"), { className: "text", textContent: "some words ".repeat(90) })`)
 	lay := func(text string) float64 {
 		t.Helper()
-		return get[float64](tb, fmt.Sprintf(`import("/assets/log.js").then(({ messageTexts }) => {
-			const lay = (make) => {
-				const box = document.createElement("div");
-				document.querySelector("#log").append(box);
-				box.append(...Array.from({ length: 50 }, make));
-				const took = [700, 650, 600, 550, 500, 450, 400, 350].map((width) => {
-					const start = performance.now();
-					box.style.width = width + "px";
-					return box.offsetHeight && performance.now() - start;
-				});
-				box.remove();
-				return Math.min(...took);
-			};
-			const words = () => Object.assign(document.createElement("p"), { className: "text", textContent: "some words ".repeat(90) });
-			return lay(() => [...messageTexts([{ text: %s }]).values()][0]) / lay(words);
-		})`, quote(text)))
+		return cost(fmt.Sprintf(`[...messageTexts([{ text: %s }]).values()][0]`, quote(text))).Seconds() / words.Seconds()
 	}
 	for i, text := range long() {
 		if ratio := lay(text); ratio > 50 {
 			t.Errorf("text %d, %.20q, takes %.0f times as long as words", i, text, ratio)
 		}
 	}
-	if ratio := lay(strings.Repeat("AV", 500)); ratio > 9 { // with kerning it is 20
+	if ratio := lay(strings.Repeat("AV", 500)); ratio > 5 { // with kerning it is 15
 		t.Errorf("kerned letters take %.0f times as long as words", ratio)
 	}
 }
@@ -270,24 +270,44 @@ func TestManyConversations(t *testing.T) {
 	}
 	tb.wait(`document.querySelectorAll("#conversations-list li").length === 1501`)
 	tb.do(twoFrames)
-	// lay returns the milliseconds for 20 layouts of the draft, the best of 20 times.
-	lay := func(display string) float64 {
+	// lay returns the time for 200 layouts of the draft.
+	lay := func(display string) time.Duration {
 		t.Helper()
-		return get[float64](tb, fmt.Sprintf(`(() => {
-			const draft = document.querySelector("#draft"), log = document.querySelector("#log");
-			document.querySelector("#conversations-list").style.display = %q;
-			const lay = (_, i) => { draft.dataset.draft = "some words ".repeat(i %% 2 ? 1 : 50); return log.offsetHeight; };
-			const times = Array.from({ length: 20 }, () => {
-				const start = performance.now();
-				Array.from({ length: 20 }, lay);
-				return performance.now() - start;
-			});
-			return Math.min(...times);
-		})()`, display))
+		tb.run(fmt.Sprintf(`document.querySelector("#conversations-list").style.display = %q; document.body.offsetHeight`, display))
+		return tb.layoutTime(`for (let i = 0; i < 200; i++) {
+			document.querySelector("#draft").dataset.draft = "some words ".repeat(i % 2 ? 1 : 50);
+			document.querySelector("#log").offsetHeight;
+		}`)
 	}
-	if with, without := lay(""), lay("none"); with > 8*without {
-		t.Errorf("the draft takes %.1f ms with the list of conversations, %.1f ms without it", with, without)
+	if with, without := lay(""), lay("none"); with > 5*without { // 15 times if the list is laid out
+		t.Errorf("the draft takes %v with the list of conversations, %v without it", with, without)
 	}
+}
+
+// layoutTime runs a script, and returns the processor time of its layouts. On a busy machine, a
+// clock would make long layouts look longer, because the system interrupts only these.
+func (tb *tab) layoutTime(script string) time.Duration {
+	tb.t.Helper()
+	soFar := func() (seconds float64) {
+		tb.do(chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+			_, enabled := cdp.Call(ctx, t, performance.Enable, performance.EnableParams{TimeDomain: performance.EnableTimeDomainThreadTicks})
+			got, err := cdp.Call(ctx, t, performance.GetMetrics, cdp.Empty{})
+			for _, m := range got.Metrics {
+				if m.Name == "LayoutDuration" || m.Name == "RecalcStyleDuration" {
+					seconds += m.Value
+				}
+			}
+			return errors.Join(enabled, err)
+		}))
+		return seconds
+	}
+	before := soFar()
+	tb.run(script)
+	took := soFar() - before
+	if took <= 0 {
+		tb.t.Fatal("the browser has measured no layout")
+	}
+	return time.Duration(took * float64(time.Second))
 }
 
 // again replaces a connection by a new one, which has no spam block.
