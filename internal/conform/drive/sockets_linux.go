@@ -99,10 +99,9 @@ func parseAddress(text string) (netip.AddrPort, bool) {
 
 // socketsOf returns the names of a process's sockets.
 func socketsOf(pid int) (sockets []string) {
-	dir := fmt.Sprintf("/proc/%d/fd/", pid)
-	files, _ := os.ReadDir(dir) // none if it belongs to another user
+	files, _ := peek(pid, "fd", os.ReadDir) // none if it belongs to another user
 	for _, file := range files {
-		if name, err := os.Readlink(dir + file.Name()); err == nil && strings.HasPrefix(name, "socket:") {
+		if name, err := peek(pid, "fd/"+file.Name(), os.Readlink); err == nil && strings.HasPrefix(name, "socket:") {
 			sockets = append(sockets, name)
 		}
 	}
