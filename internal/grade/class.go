@@ -286,8 +286,8 @@ func (r checkResult) String() string {
 	return text
 }
 
-// finish adds up points. It fails if nobody has handed in anything.
-func (c *Class) finish() error {
+// finish adds up points. It fails if nobody in a whole class has handed in anything.
+func (c *Class) finish(partial bool) error {
 	why := "no submission says how to start its programs: each needs a project.toml, or name commands for all of them"
 	handedIn := false
 	for _, s := range c.Students {
@@ -295,7 +295,7 @@ func (c *Class) finish() error {
 			handedIn, why = handedIn || !g.Missing, cmp.Or(g.Problem, why)
 		}
 	}
-	if !handedIn {
+	if !handedIn && !partial {
 		return errors.New(why)
 	}
 	for _, part := range c.Parts {

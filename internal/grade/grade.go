@@ -108,7 +108,7 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err := jobs.Wait(); err != nil {
 		return nil, err
 	}
-	if err := class.finish(); err != nil {
+	if err := class.finish(opts.Partial); err != nil {
 		return nil, err
 	}
 	return class, class.writePages(opts.Results, len(opts.Only) == 0)
