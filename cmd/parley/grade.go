@@ -89,7 +89,7 @@ func (f *gradeFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&o.Jobs, "jobs", 0, "`number` of programs to check at the same time; 0 means automatic")
 	flags.StringArrayVar(&o.Read, "read", nil, "another `folder` that submissions may read, such as a compiler's")
 	flags.BoolVar(&f.noSandbox, "no-sandbox", false, "run submissions without protection")
-	flags.BoolVar(&o.AsNobody, "as-nobody", false, "run submissions as the user nobody instead of in a sandbox; needs root")
+	flags.BoolVar(&o.SeparateUser, "separate-user", false, "use unused user IDs instead of a sandbox; needs root")
 	f.forms.register(flags)
 	flags.BoolVar(&f.judge, judgeFlag, false, "judge one submission; parley grade starts itself so")
 	_ = flags.MarkHidden(judgeFlag)
@@ -135,7 +135,7 @@ func (w world) showGrades(p grade.Progress) {
 
 func (f *gradeFlags) prepare(ctx context.Context) (err error) {
 	o := &f.opts
-	o.Version, o.Sandbox, o.Course = version, !f.noSandbox && !o.AsNobody, course.Default()
+	o.Version, o.Sandbox, o.Course = version, !f.noSandbox && !o.SeparateUser, course.Default()
 	if f.course != "" {
 		if o.Course, err = course.Load(f.course); err != nil {
 			return usagef("--course: %w", err)
@@ -172,14 +172,14 @@ func (f *gradeFlags) prepare(ctx context.Context) (err error) {
 
 // tryProtection returns an error unless the chosen protection works on this machine.
 func tryProtection(ctx context.Context, o *grade.Options) error {
-	if !o.Sandbox && !o.AsNobody {
+	if !o.Sandbox && !o.SeparateUser {
 		return nil
 	}
 	switch err := grade.Unprotected(ctx, o); {
 	case err == nil:
 		return nil
-	case o.AsNobody:
-		return fmt.Errorf("--as-nobody: %w", err)
+	case o.SeparateUser:
+		return fmt.Errorf("--separate-user: %w", err)
 	default:
 		return fmt.Errorf("there is no sandbox: %w. Submissions could read your files, use the network, and fill memory and disk. "+
 			"To accept this, add --no-sandbox", err)

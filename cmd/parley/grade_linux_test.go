@@ -202,8 +202,8 @@ func TestHostileSubmissions(t *testing.T) {
 	}
 }
 
-// Without a sandbox, nobody cannot change the reports, nor read the teacher's files.
-func TestGradeAsNobody(t *testing.T) {
+// Without a sandbox, a separate user cannot change the reports, nor read the teacher's files.
+func TestGradeSeparateUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("NOT RUN: it needs root")
 	}
@@ -211,9 +211,9 @@ func TestGradeAsNobody(t *testing.T) {
 	submission(t, class+"/eve", "sum-server", "true", "secret", "")
 	build := fmt.Sprintf("touch own && ! touch ../../report.json && ! cat %s/eve/secret && ! kill -0 $PPID", class)
 	remarks := func() string {
-		return gradesOf(t, class, "--as-nobody", "--results", results, "--build", build+"; exit 4$?")["eve"]["remarks"]
+		return gradesOf(t, class, "--separate-user", "--results", results, "--build", build+"; exit 4$?")["eve"]["remarks"]
 	}
-	if got := remarks(); !strings.Contains(got, "nobody cannot work in") {
+	if got := remarks(); !strings.Contains(got, "other users cannot work in") {
 		t.Errorf("below a private folder: %q", got)
 	}
 	if err := errors.Join(os.Chmod(filepath.Dir(results), 0o711), os.Chmod(class, 0o700)); err != nil {
@@ -225,7 +225,7 @@ func TestGradeAsNobody(t *testing.T) {
 	if err := os.Symlink("/bin/false", class+"/.secret"); err != nil {
 		t.Fatal(err)
 	}
-	if got := gradesOf(t, class, "--as-nobody", "--build", class+"/.secret")["eve"]["remarks"]; !strings.HasSuffix(got, "exit status 126") {
+	if got := gradesOf(t, class, "--separate-user", "--build", class+"/.secret")["eve"]["remarks"]; !strings.HasSuffix(got, "exit status 126") {
 		t.Errorf("a program of the teacher: %q", got)
 	}
 }

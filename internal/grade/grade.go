@@ -25,18 +25,18 @@ import (
 
 // Options are the settings of a run.
 type Options struct {
-	Folder   string   // has one folder for each submission
-	Only     []string // names of submissions; empty is all
-	Partial  bool     // Folder does not have the whole class
-	Results  string   // folder for the reports, and for what an interrupted run has done
-	Course   *course.Course
-	Commands course.Project // of the teacher; they replace those of the submissions
-	Flags    []string       // more flags for parley check
-	Read     []string       // more folders that the programs may read
-	Sandbox  bool
-	AsNobody bool // without a sandbox, the programs run as the user nobody
-	Jobs     int  // programs that are checked at the same time; 0 is as many as the machine can take
-	Version  string
+	Folder       string   // has one folder for each submission
+	Only         []string // names of submissions; empty is all
+	Partial      bool     // Folder does not have the whole class
+	Results      string   // folder for the reports, and for what an interrupted run has done
+	Course       *course.Course
+	Commands     course.Project // of the teacher; they replace those of the submissions
+	Flags        []string       // more flags for parley check
+	Read         []string       // more folders that the programs may read
+	Sandbox      bool
+	SeparateUser bool // without a sandbox, each program runs under an unused user ID
+	Jobs         int  // programs that are checked at the same time; 0 is as many as the machine can take
+	Version      string
 
 	// Judge returns the command that runs [Judge].
 	Judge func(ctx context.Context) *exec.Cmd
@@ -45,7 +45,7 @@ type Options struct {
 	Progress func(Progress)
 }
 
-// Unprotected returns why the sandbox, or the change to the user nobody, does not work, or nil.
+// Unprotected returns why the sandbox, or the change to a separate user, does not work, or nil.
 func Unprotected(ctx context.Context, opts *Options) error {
 	work, err := os.MkdirTemp("", "parley-grade-")
 	if err != nil {
@@ -55,7 +55,7 @@ func Unprotected(ctx context.Context, opts *Options) error {
 	if err := os.Chmod(work, 0o711); err != nil {
 		return err
 	}
-	outcome, err := opts.judge(ctx, &Job{Work: work, Limits: opts.Course.Limits, Sandbox: opts.Sandbox, AsNobody: opts.AsNobody, Read: opts.Read})
+	outcome, err := opts.judge(ctx, &Job{Work: work, Limits: opts.Course.Limits, Sandbox: opts.Sandbox, SeparateUser: opts.SeparateUser, Read: opts.Read})
 	if err == nil && outcome.Problem != "" {
 		err = errors.New(outcome.Problem)
 	}
@@ -256,7 +256,7 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 	outcome, err := o.once(ctx, &Job{
 		Submission: filepath.Join(o.Folder, t.student), Work: work,
 		Part: part.Name, Program: t.program, Port: setting.Port, Step: setting.Step, Flags: o.Flags,
-		Limits: o.Course.Limits, Sandbox: o.Sandbox, AsNobody: o.AsNobody, Read: o.Read,
+		Limits: o.Course.Limits, Sandbox: o.Sandbox, SeparateUser: o.SeparateUser, Read: o.Read,
 	})
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -351,7 +351,14 @@ func environment(job *Job) []string {
 		home = insideHome
 	}
 	env := []string{"HOME=" + home}
-	for _, name := range []string{"PATH", "LANG", "LC_ALL", "LC_CTYPE", "TZ", "JAVA_HOME"} {
+	if path, ok := os.LookupEnv("PATH"); ok {
+		folders := filepath.SplitList(path)
+		if job.Sandbox || job.SeparateUser { // else the tools that protect could be files of the submission
+			folders = slices.DeleteFunc(folders, func(folder string) bool { return !filepath.IsAbs(folder) })
+		}
+		env = append(env, "PATH="+strings.Join(folders, string(filepath.ListSeparator)))
+	}
+	for _, name := range []string{"LANG", "LC_ALL", "LC_CTYPE", "TZ", "JAVA_HOME"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)
 		}

@@ -22,16 +22,16 @@ import (
 // Job is what a judge does: it builds and checks one part of one submission. A judge is a
 // separate process. In a sandbox, no process of the submission outlives it.
 type Job struct {
-	Submission string         // its folder; the judge works with a copy
-	Work       string         // the folder for the report and for the copy
-	Part       conform.Target // empty only tests the sandbox
-	Program    course.Program
-	Port, Step int
-	Flags      []string // more flags for parley check
-	Limits     course.Limits
-	Sandbox    bool
-	AsNobody   bool     // without a sandbox
-	Read       []string // more folders that the program may read
+	Submission   string         // its folder; the judge works with a copy
+	Work         string         // the folder for the report and for the copy
+	Part         conform.Target // empty only tests the sandbox
+	Program      course.Program
+	Port, Step   int
+	Flags        []string // more flags for parley check
+	Limits       course.Limits
+	Sandbox      bool
+	SeparateUser bool     // without a sandbox
+	Read         []string // more folders that the program may read
 }
 
 // Outcome is what a judge has found out besides the report.
@@ -72,10 +72,11 @@ func Judge(ctx context.Context, in io.Reader, out io.Writer, check Checker) erro
 
 // do does the job.
 func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
-	box, err := open(j)
+	box, err := open(ctx, j)
 	if err != nil {
 		return Outcome{Problem: err.Error()}
 	}
+	defer box.release(ctx)
 	stop := box.watch(j.Limits)
 	defer func() { o.Incidents = stop() }()
 	if j.Part == "" {
@@ -135,6 +136,7 @@ func (j *Job) run(ctx context.Context, box *box, line string) (string, error) {
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.WaitDelay = time.Second // a process that it has left may keep the output open
 	err := drive.Run(cmd)
+	defer box.sweep(ctx)
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil
 	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -170,14 +172,15 @@ var system = []string{"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/lib
 type box struct {
 	home      string // its copy of the submission
 	sandboxed bool
-	asNobody  bool     // the program runs as another user than the judge
-	read      []string // more folders that it may read
-	processes int      // and threads that it may have
-	parley    string   // this program; it would get all points as a submission
+	user      int       // the ID of the program's user; 0 is the judge's
+	claim     io.Closer // reserves a separate user for this job; else nil
+	read      []string  // more folders that it may read
+	processes int       // and threads that it may have
+	parley    string    // this program; it would get all points as a submission
 }
 
 // open prepares an empty box.
-func open(j *Job) (*box, error) {
+func open(ctx context.Context, j *Job) (*box, error) {
 	disk := filepath.Join(j.Work, diskFolder)
 	b := &box{home: filepath.Join(disk, "home"), sandboxed: j.Sandbox, read: j.Read, processes: j.Limits.Processes}
 	if err := os.MkdirAll(disk, 0o755); err != nil {
@@ -186,8 +189,8 @@ func open(j *Job) (*box, error) {
 	switch {
 	case j.Sandbox:
 		return b, b.seal(disk, uint64(j.Limits.Disk))
-	case j.AsNobody:
-		return b, b.demote()
+	case j.SeparateUser:
+		return b, b.separate(ctx)
 	}
 	return b, nil
 }

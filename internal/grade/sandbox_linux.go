@@ -130,7 +130,9 @@ func (b *box) furnish(disk string) error {
 			return err
 		}
 	}
-	b.asNobody = os.Lchown(b.home, nobody, nobody) == nil // else no other user exists here
+	if os.Lchown(b.home, nobody, nobody) == nil { // else no other user exists here
+		b.user = nobody
+	}
 	for name := range places {
 		if err := b.giveAway(filepath.Join(disk, name)); err != nil {
 			return err
@@ -139,37 +141,21 @@ func (b *box) furnish(disk string) error {
 	return nil
 }
 
-// demote makes the program run as nobody, without a sandbox.
-func (b *box) demote() error {
-	if os.Geteuid() != 0 {
-		return errors.New("only root can run a program as nobody")
-	}
-	b.asNobody = true
-	if err := cmp.Or(hideFiles(), os.Mkdir(b.home, 0o755), b.giveAway(b.home)); err != nil {
-		return err
-	}
-	probe := append(asNobody(), "test", "-w", b.home)
-	if text, err := exec.Command(probe[0], probe[1:]...).CombinedOutput(); err != nil { //nolint:noctx // it ends at once
-		return fmt.Errorf("the user nobody cannot work in %s: %s", b.home, cmp.Or(strings.TrimSpace(string(text)), err.Error()))
-	}
-	return nil
-}
-
-// asNobody returns the words that make a command run as nobody. setpriv itself would still start it
-// with the rights of root, even from a private folder.
-func asNobody() []string {
-	id := strconv.Itoa(nobody)
-	return []string{"setpriv", "--reuid=" + id, "--regid=" + id, "--clear-groups", "--inh-caps=-all", "--no-new-privs", "env"}
-}
-
-// giveAway makes the program the owner of a folder and all its files.
+// giveAway makes the program the owner of a folder and all its files. A folder comes after its
+// files, so root follows no path that the program's user can change.
 func (b *box) giveAway(folder string) error {
-	if !b.asNobody {
+	if b.user == 0 {
 		return nil
 	}
-	return filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
-		return errors.Join(err, os.Lchown(path, nobody, nobody))
+	var paths []string
+	err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
+		paths = append(paths, path)
+		return err
 	})
+	for _, path := range slices.Backward(paths) {
+		err = cmp.Or(err, os.Lchown(path, b.user, b.user))
+	}
+	return err
 }
 
 // parents creates the folders above a folder. Otherwise only root may enter them.
@@ -180,10 +166,10 @@ func parents(folder string) (words []string) {
 	return words
 }
 
-// wrap makes a command run in the sandbox.
+// wrap makes a command run in the sandbox, or as a separate user.
 func (b *box) wrap(command []string) []string {
-	if !b.sandboxed && b.asNobody {
-		return append(asNobody(), command...)
+	if !b.sandboxed && b.user != 0 {
+		return slices.Concat(b.giveOutput(), b.becomeUser(), command)
 	}
 	if !b.sandboxed {
 		return command
@@ -210,10 +196,10 @@ func (b *box) wrap(command []string) []string {
 		words = append(append(words, parents(folder)...), "--ro-bind", folder, folder)
 	}
 	words = append(words, "--remount-ro", "/dev", "--remount-ro", "/", "--chdir", insideHome)
-	if b.asNobody {
-		words = append(append(words, "--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID"), asNobody()...)
+	if b.user != 0 {
+		words = append(append(words, "--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID"), b.becomeUser()...)
 	} else {
 		words = append(words, "env") // unlike bwrap, it has a shell's exit status for a missing program
 	}
-	return append(words, command...)
+	return slices.Concat(b.giveOutput(), words, command)
 }

@@ -3,6 +3,7 @@
 package grade
 
 import (
+	"context"
 	"errors"
 	"os/exec"
 
@@ -15,7 +16,11 @@ func capacity(uint64) int { return 1 }
 
 func (b *box) seal(string, uint64) error { return errors.New("only Linux has it") }
 
-func (b *box) demote() error { return errors.New("only Linux has it") }
+func (b *box) separate(context.Context) error { return errors.New("only Linux has it") }
+
+func (b *box) sweep(context.Context) {}
+
+func (b *box) release(context.Context) {}
 
 func (b *box) giveAway(string) error { return nil }
 
