@@ -69,6 +69,8 @@ type Log struct {
 	watched []watched
 
 	backedUp atomic.Int64 // see [Log.BackedUp]
+	recorded atomic.Int64 // the value of unkept that the file has
+	marked   bool         // the [gapMark] exists; one goroutine owns it, and then Close
 
 	wake    chan struct{}   // something is queued; one is enough
 	life    context.Context //nolint:containedctx // it is the life of the goroutines below
@@ -115,6 +117,7 @@ func Open(opts Options) (*Log, error) {
 	l.running.Go(l.tendIndex)
 	l.running.Go(l.tendLog)
 	l.running.Go(l.tendMessages)
+	l.running.Go(func() { l.repeat(markTime, l.markGap) })
 	if opts.Overdue != nil {
 		l.running.Go(l.reportOverdue)
 	}
@@ -170,6 +173,7 @@ func (l *Log) load() error {
 		return fmt.Errorf("it is damaged: its newest ID is %d, and none above %d may be given", newest, int64(proto.MaxID))
 	}
 	l.given = max(l.given, newest)
+	l.loadGap()
 	if ahead := at - l.now().UnixMilli(); ahead <= MaxAhead.Milliseconds() {
 		l.clock.last = at
 	} else {

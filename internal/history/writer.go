@@ -73,18 +73,18 @@ func (l *Log) run() {
 // reportOverdue calls [Options.Overdue]. The writer cannot, because the disk may block it.
 func (l *Log) reportOverdue() {
 	l.repeat(time.Second, func() {
-		if upTo := l.overdue(); upTo > 0 {
+		if upTo := l.overdue(senderTime); upTo > 0 {
 			l.opts.Overdue(upTo)
 		}
 	})
 }
 
-// overdue returns the newest ID that has waited for senderTime, or 0.
-func (l *Log) overdue() (upTo int64) {
+// overdue returns the newest ID that has waited for this time, or 0.
+func (l *Log) overdue(wait time.Duration) (upTo int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, b := range l.queue {
-		if time.Since(b.since) < senderTime {
+		if time.Since(b.since) < wait {
 			break
 		}
 		upTo = b.last()
@@ -118,10 +118,14 @@ func (l *Log) storeGap() error {
 	l.mu.Lock()
 	unkept := l.unkept
 	l.mu.Unlock()
-	return l.file.transactUntil(time.Now(), func(tx *sql.Tx) error {
+	err := l.file.transactUntil(time.Now(), func(tx *sql.Tx) error {
 		_, err := tx.Exec(lostUpTo, unkept)
 		return err
 	})
+	if err == nil {
+		l.recorded.Store(unkept)
+	}
+	return err
 }
 
 // commit stores all that is queued, a group at a time.
@@ -173,6 +177,9 @@ func (l *Log) store(group []*batch) {
 	}
 	if err == nil && l.isDamaged() { // an emptied log may show only after a commit
 		err = errDamaged
+	}
+	if err == nil {
+		l.recorded.Store(unkept)
 	}
 	l.settle(group, erasures, err)
 	l.opts.Committed(newest.last(), err == nil, time.Since(began))
@@ -252,9 +259,9 @@ func (l *Log) Close(ctx context.Context) {
 	l.stop()
 	l.running.Wait()
 	if l.unkept > 0 && !l.isDamaged() {
-		// If this fails, the log has already said that messages are not stored.
-		_ = l.storeGap()
+		_ = l.storeGap() // if this fails, the mark remains
 	}
+	l.markGap()
 	if err == nil { // else the next start does what is left
 		l.secureLog()
 		err = l.file.close()

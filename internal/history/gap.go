@@ -1,0 +1,41 @@
+package history
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+)
+
+// gapMark ends the name of an empty file next to the history. It exists while the history lacks
+// messages and does not say so, for example because it is locked or its disk is full.
+const gapMark = "-gap"
+
+// markTime is how long a message waits for the disk until a crash would leave the mark.
+const markTime = time.Second
+
+// loadGap makes all earlier messages a gap if the last server has left the mark.
+func (l *Log) loadGap() {
+	_, err := os.Lstat(l.lock.name + gapMark)
+	if l.marked = err == nil; l.marked {
+		l.unkept, l.memory.lost = l.given, max(l.memory.lost, l.given)
+	}
+}
+
+// markGap creates or removes the mark. If that fails, the next call tries again.
+func (l *Log) markGap() {
+	waits := l.overdue(markTime) > 0
+	l.mu.Lock()
+	lacks := waits || l.unkept > l.recorded.Load()
+	l.mu.Unlock()
+	if lacks == l.marked || l.file.awaitDisk(answerTime) != nil {
+		return
+	}
+	if name := l.lock.name + gapMark; lacks {
+		mark, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL, 0o600)
+		l.marked = err == nil && mark.Close() == nil || errors.Is(err, fs.ErrExist)
+	} else {
+		err := os.Remove(name)
+		l.marked = err != nil && !errors.Is(err, fs.ErrNotExist)
+	}
+}

@@ -1,0 +1,73 @@
+package history_test
+
+import (
+	"os"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"parley/internal/history"
+	"parley/proto"
+)
+
+// since returns the first line of the answer to `history since ID` after a start.
+func since(t *testing.T, file string, id int64) string {
+	t.Helper()
+	h, err := history.Open(history.Options{File: file, Now: func() time.Time { return noon.Add(time.Hour) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close(t.Context())
+	head, _ := (&model{t: t, h: h}).page(proto.Page{Range: proto.Since, ID: id, N: 10})
+	return head
+}
+
+// A locked file cannot record that it lacks messages. All later starts report the gap anyway.
+//
+// Rules: X-7
+func TestGapOfALockedFile(t *testing.T) {
+	file := newFile(t)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file}.WithRetry(100*time.Millisecond))
+		m.say("stored").Stored()
+		unlock := lockFile(t, file)
+		m.h.Hurry(true)
+		m.say("lost").Stored()
+		m.h.Close(t.Context())
+		unlock()
+		for range 2 {
+			if head := since(t, file, m.all[0].id); head != "history 0 gap" {
+				t.Errorf("got %q", head)
+			}
+		}
+		if _, err := os.Stat(file + "-gap"); err == nil {
+			t.Error("the mark stays although the file has the gap")
+		}
+	})
+}
+
+// A server that is killed leaves the mark only while messages are not stored.
+//
+// Rules: X-7
+func TestGapIsMarkedWhileMessagesWait(t *testing.T) {
+	file := newFile(t)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file}.WithRetry(100*time.Millisecond))
+		marked := func() bool {
+			time.Sleep(3 * time.Second) //nolint:forbidigo // in a synctest bubble
+			_, err := os.Stat(file + "-gap")
+			return err == nil
+		}
+		unlock := lockFile(t, file)
+		if marked() {
+			t.Error("marked without messages")
+		}
+		m.say("late")
+		if !marked() {
+			t.Error("not marked while a message waits")
+		}
+		if unlock(); marked() {
+			t.Error("marked although all is stored")
+		}
+	})
+}
