@@ -21,26 +21,23 @@ func TestLongHistory(t *testing.T) {
 	tb.waitText(fmt.Sprintf("line %d", total-1))
 	start := time.Now()
 	// The first message must be at the same position before and after older ones load.
-	jumps := get[[]string](tb, `(async () => {
+	const loadOlder = `(async () => {
 		const log = document.querySelector("#log");
-		const frame = () => new Promise(requestAnimationFrame);
 		const all = () => [...log.querySelectorAll(".text")];
-		const jumps = [];
-		while (all()[0].textContent !== "line 0") {
-			log.scrollTop = 1;
-			const seen = all()[0].textContent, was = all()[0].getBoundingClientRect().top;
-			while (all()[0].textContent === seen) await frame();
-			const first = seen.split(" ")[1] - 100;
-			if (all().some((e, i) => e.textContent !== "line " + (first + i))) jumps.push("wrong messages around " + seen);
-			const is = all().find((e) => e.textContent === seen).getBoundingClientRect().top;
-			if (Math.abs(is - was) > 2) jumps.push(seen + " from " + was + " to " + is);
+		log.scrollTop = 1;
+		const seen = all()[0].textContent, was = all()[0].getBoundingClientRect().top;
+		while (all()[0].textContent === seen) await new Promise(requestAnimationFrame);
+		const first = seen.split(" ")[1] - 100;
+		if (all().some((e, i) => e.textContent !== "line " + (first + i))) return "wrong messages around " + seen;
+		const is = all().find((e) => e.textContent === seen).getBoundingClientRect().top;
+		return Math.abs(is - was) > 2 ? seen + " moved from " + was + " to " + is : "";
+	})()`
+	for get[string](tb, `document.querySelector("#log .text").textContent`) != "line 0" {
+		if wrong := get[string](tb, loadOlder); wrong != "" {
+			t.Fatal(wrong)
 		}
-		return jumps;
-	})()`)
-	t.Logf("scrolled through %d messages in %v", total, time.Since(start).Round(time.Millisecond))
-	if len(jumps) > 0 {
-		t.Errorf("visible messages moved: %q", jumps)
 	}
+	t.Logf("scrolled through %d messages in %v", total, time.Since(start).Round(time.Millisecond))
 	if got := tb.numbered("line"); !slices.Equal(got, count("line", drawn)) {
 		t.Errorf("the log has %d messages, or not in order", len(got))
 	}
