@@ -23,8 +23,8 @@ const (
 	minMajor, minMinor = 2, 11
 	// headers is more than what an entry has besides its value.
 	headers = 256
-	// usualPayload is the default of NATS's max_payload. envelope is more than what NATS adds to that.
-	usualPayload, envelope = 1 << 20, 4 << 10
+	// pullBytes is how much one request for entries may bring. All answers and pongs wait behind it.
+	pullBytes = 1 << 20
 	// duplicates is how long NATS remembers the ID of a block, so that a second
 	// attempt does not make a second message.
 	duplicates = time.Minute
@@ -48,7 +48,6 @@ type remote struct {
 	js      jetstream.JetStream
 	streams [2]jetstream.Stream // by Log
 	broken  atomic.Bool         // the library has lost its connection
-	pull    int                 // bytes that one request for entries may bring
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -139,8 +138,6 @@ func (n *remote) connect(ctx context.Context) (err error) {
 	if n.conn, err = nats.Connect(n.opts.URLs, opts...); err != nil {
 		return err
 	}
-	// All answers and pongs wait behind a pull. A smaller one could stall at the largest entry.
-	n.pull = max(int(n.conn.MaxPayload()), usualPayload) + envelope
 	n.js, err = jetstream.New(n.conn, jetstream.WithDefaultTimeout(attempt))
 	return err
 }
@@ -315,36 +312,60 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 	if err != nil {
 		return nil, err
 	}
-	messages, err := consumer.Messages(jetstream.PullHeartbeat(heartbeat), jetstream.PullMaxMessagesWithBytesLimit(n.opts.ahead(from), n.pull))
-	if err != nil {
-		return nil, err
-	}
 	entries := make(chan Entry, n.opts.ahead(from))
-	// After a reconnect, the library would pull on without the entries that were on their way.
+	// NATS counts entries as delivered that were lost with a connection.
 	ctx, cancel := context.WithCancel(ctx)
 	stop := n.whenBroken(cancel)
+	var last uint64
+	pass := func(m jetstream.Msg, meta *jetstream.MsgMetadata) error {
+		if last++; meta.Sequence.Consumer != last {
+			return errors.New("an entry is missing")
+		}
+		select {
+		case entries <- n.entry(from, m, meta):
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	go func() { // the reader of entries waits for its end
 		defer close(entries)
-		defer messages.Stop()
 		defer cancel()
 		defer stop()
-		for next := uint64(1); ; next++ {
-			m, err := messages.Next(jetstream.NextContext(ctx))
-			if err != nil {
-				return
-			}
-			meta, err := m.Metadata()
-			if err != nil || meta.Sequence.Consumer != next {
-				return // something is missing
-			}
-			select {
-			case entries <- n.entry(from, m, meta):
-			case <-ctx.Done():
-				return
-			}
+		for pull(consumer, cap(entries), pass, jetstream.FetchContext(ctx), jetstream.FetchHeartbeat(heartbeat)) == nil {
 		}
 	}()
 	return entries, nil
+}
+
+// receiver takes an entry as the library has it.
+type receiver func(jetstream.Msg, *jetstream.MsgMetadata) error
+
+// pull waits for entries, and passes on up to count of them and up to pullBytes, or a single longer
+// one. The library's endless iterator stalls if entries use up a limit of bytes exactly.
+func pull(from jetstream.Consumer, count int, to receiver, opts ...jetstream.FetchOpt) error {
+	got, err := fetch(from, count, to, append(opts, jetstream.FetchMaxBytes(pullBytes)))
+	if err == nil && !got {
+		_, err = fetch(from, 1, to, opts)
+	}
+	return err
+}
+
+func fetch(from jetstream.Consumer, count int, to receiver, opts []jetstream.FetchOpt) (got bool, err error) {
+	batch, err := from.Fetch(count, opts...)
+	if err != nil {
+		return false, err
+	}
+	for m := range batch.Messages() {
+		meta, err := m.Metadata()
+		if got = true; err == nil {
+			err = to(m, meta)
+		}
+		if err != nil {
+			return got, err
+		}
+	}
+	return got, batch.Error()
 }
 
 // consume creates a consumer. The library's ordered one waits 10 s for an answer that
@@ -377,18 +398,12 @@ func (n *remote) Read(ctx context.Context, from uint64, count int) (found []Entr
 	if info.NumPending == 0 {
 		return nil, nil
 	}
-	batch, err := consumer.Fetch(int(min(info.NumPending, uint64(count))), jetstream.FetchContext(ctx), jetstream.FetchMaxBytes(n.pull))
-	if err != nil {
-		return nil, err
-	}
-	for m := range batch.Messages() {
-		meta, err := m.Metadata()
-		if err != nil {
-			return nil, err
-		}
+	add := func(m jetstream.Msg, meta *jetstream.MsgMetadata) error {
 		found = append(found, n.entry(Messages, m, meta))
+		return nil
 	}
-	return found, batch.Error()
+	err = pull(consumer, int(min(info.NumPending, uint64(count))), add, jetstream.FetchContext(ctx))
+	return found, err
 }
 
 func (n *remote) Request(ctx context.Context, node, question string) (string, error) {

@@ -91,3 +91,15 @@ func TestFollowEndsWithItsConnection(t *testing.T) {
 		t.Error("it goes on as if nothing were lost")
 	}
 }
+
+// An entry that is longer than a pull still arrives, live and from the past.
+func TestLongestEntry(t *testing.T) {
+	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{})
+	a, b := join(t, one), join(t, one)
+	one.Inject(make([]byte, 1<<20-10))
+	a.says("behind it")
+	b.hears("msg " + a.name + " behind it")
+	if entries, err := one.ReadMessages(t.Context(), 2); len(entries) != 1 {
+		t.Errorf("%d entries: %v", len(entries), err)
+	}
+}

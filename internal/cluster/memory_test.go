@@ -77,6 +77,26 @@ func TestMessagesWaitForTheirTurn(t *testing.T) {
 	listener.hears(line(0), line(2))
 }
 
+// However much memory there is, little is on its way. A slow link would need so long for more that
+// requests time out.
+func TestBurstWaitsOnTheNode(t *testing.T) {
+	one, two, jam := openJammed(t, 1<<30)
+	listener, first, last := join(t, two), join(t, one), join(t, one)
+	long := "msg a " + strings.Repeat("x", 600<<10)
+	var replies sync.WaitGroup
+	replies.Add(3)
+	one.Do(func() {
+		for _, e := range []*ear{first, first, last} {
+			one.Publish(e.in, hub.NewBlock([]byte(long+"\n"), 1), func(int) { replies.Done() })
+		}
+		one.Drop(last.in) // its message has not left
+	})
+	jam.open()
+	replies.Wait()
+	settle(two)
+	listener.hears(long, long)
+}
+
 // A node that loses NATS delivers the messages on their way itself, one in each turn. All at once
 // could be more than may wait for a member.
 //

@@ -37,7 +37,7 @@ func (r *Room) Publish(from *hub.Member, b *hub.Block, reply func(n int)) {
 	switch l := r.live(); {
 	case l == nil:
 		r.publishLocally(own)
-	case len(r.queue) > 0 || r.publishing >= r.opts.underway():
+	case len(r.queue) > 0 || r.publishing >= r.opts.sending(1):
 		b.Detach()
 		r.queue, r.queued[from] = append(r.queue, own), own
 	default:
@@ -60,7 +60,7 @@ func (l *link) publish(own *pendingBlock) {
 
 // publishQueued sends the blocks whose turn has come.
 func (r *Room) publishQueued() {
-	for l := r.live(); l != nil && len(r.queue) > 0 && r.publishing < r.opts.underway(); {
+	for l := r.live(); l != nil && len(r.queue) > 0 && r.publishing < r.opts.sending(1); {
 		own := r.queue[0]
 		r.queue[0], r.queue = nil, r.queue[1:]
 		if delete(r.queued, own.from); own.Block == nil {

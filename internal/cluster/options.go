@@ -167,6 +167,12 @@ func (o *Options) underway() int {
 	return max(o.ReadAhead/4, copies*o.MaxBlock)
 }
 
+// sending is underway for messages that we send, and of which memory has so many copies. More than
+// pushBytes of them could wait on a slow link until their requests time out and are repeated.
+func (o *Options) sending(copies int) int { return min(o.underway(), copies*pushBytes) }
+
+const pushBytes = 1 << 20
+
 // stream is what a log is called in NATS. Names are a key-value bucket there.
 func (o *Options) stream(log Log) string {
 	if log == Names {

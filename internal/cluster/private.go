@@ -57,7 +57,7 @@ type queuedWhisper struct {
 
 // whisperQueued sends the private messages whose turn has come.
 func (r *Room) whisperQueued() {
-	for len(r.whispers) > 0 && r.whispering < r.opts.underway() {
+	for len(r.whispers) > 0 && r.whispering < r.opts.sending(copies) {
 		w := r.whispers[0]
 		r.whispers[0], r.whispers = queuedWhisper{}, r.whispers[1:]
 		if delete(r.queued, w.own.from); w.own.Block == nil {
