@@ -172,7 +172,7 @@ func (c *Conn) tend() {
 	if c.closed {
 		return
 	}
-	if c.failed && !c.peer.Reads() || c.deaf && (c.peer.State() == session.Asking || c.peer.State() == session.Full) {
+	if c.failed && !c.peer.Reads() || c.deaf && c.peer.WaitsToAnswer() {
 		c.peer.Broken(c.loop.now)
 	}
 	if c.write(); c.finished {

@@ -40,6 +40,7 @@ type Peer interface {
 	Delivered() int
 	State() session.State
 	Reads() bool
+	WaitsToAnswer() bool
 	Waiting() []byte
 	Proceed(now time.Time)
 	Closing()

@@ -284,3 +284,17 @@ func TestBrokenMemberStopsWaitingForOtherNodes(t *testing.T) {
 		}
 	}
 }
+
+// After a close frame, the driver gives up answers. A message must still wait for the cluster, with
+// all lines behind it.
+//
+// Rules: P-90
+func TestOnlyQueriesWaitToAnswer(t *testing.T) {
+	for line, want := range map[string]bool{"inbox\n": true, "users\n": true, "msg hi\n": false, "login bob\n": false} {
+		var m room.Member
+		m.Join(room.NewTogether(room.Outside{Now: time.Now}, new(slow), nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		if m.Receive(time.Now(), []byte(line)); m.WaitsToAnswer() != want {
+			t.Errorf("%q: want %v", line, want)
+		}
+	}
+}

@@ -75,7 +75,7 @@ func (s *Session) ask(now time.Time, a Ask) (replied bool) {
 	if !ok {
 		pending := a // a copy, so that an immediate reply allocates nothing
 		s.asked = &pending
-		s.asking(a.size())
+		s.asking(&pending)
 		s.leaveEarly()
 		return false
 	}

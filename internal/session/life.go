@@ -67,6 +67,7 @@ type Life struct {
 	broken   bool // sending has failed
 	stopping bool
 	locked   bool // the peer still owes a token, and is not a member
+	idle     bool // the request that Asking waits for has no effect except its answer
 	hurried  bool // the lines of a broken connection get no more than lastWords
 	handled  int  // number of lines
 
@@ -120,6 +121,9 @@ func (l *Life) Reads() bool {
 		return l.broken && !l.eof && l.state < Gone
 	}
 }
+
+// WaitsToAnswer reports whether lines wait only so that the peer gets answers.
+func (l *Life) WaitsToAnswer() bool { return l.state == Full || l.state == Asking && l.idle }
 
 // Receive handles bytes from the peer. It does not hold on to b.
 func (l *Life) Receive(now time.Time, b []byte) {
@@ -376,8 +380,8 @@ func (l *Life) full(now time.Time) {
 	}
 }
 
-// asking makes lines wait for the reply to a request with so many bytes of text.
-func (l *Life) asking(size int) { l.state, l.question = Asking, size }
+// asking makes lines wait for the reply to a request.
+func (l *Life) asking(a *Ask) { l.state, l.question, l.idle = Asking, a.size(), a.idle() }
 
 // Reply adds an answer. An empty one takes no memory.
 func (l *Life) Reply(line string) {
