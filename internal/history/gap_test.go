@@ -1,7 +1,9 @@
 package history_test
 
 import (
+	"errors"
 	"os"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,4 +72,25 @@ func TestGapIsMarkedWhileMessagesWait(t *testing.T) {
 			t.Error("marked although all is stored")
 		}
 	})
+}
+
+// A file that has replaced the history does not know what the server could not store.
+//
+// Rules: X-7
+func TestGapOfAReplacedFile(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("NOT RUN: an open file cannot be replaced there")
+	}
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	m.say("stored").Stored()
+	_, err := history.Backup(t.Context(), file, file+".copy")
+	if err := errors.Join(err, os.Rename(file+".copy", file)); err != nil {
+		t.Fatal(err)
+	}
+	m.say("lost").Stored()
+	m.h.Close(t.Context())
+	if head := since(t, file, m.all[0].id); head != "history 0 gap" {
+		t.Errorf("got %q", head)
+	}
 }

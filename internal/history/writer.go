@@ -122,7 +122,7 @@ func (l *Log) storeGap() error {
 		_, err := tx.Exec(lostUpTo, unkept)
 		return err
 	})
-	if err == nil {
+	if err == nil && l.present() == nil { // else the next start opens another file
 		l.recorded.Store(unkept)
 	}
 	return err
