@@ -89,6 +89,18 @@ func TestProtectedProgramsOpenTheirOutput(t *testing.T) {
 	}
 }
 
+// A teacher who keeps grades private still has the sandbox.
+func TestSandboxWithAStrictUmask(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/eve", "sum-server", "true")
+	gradesOf(t, class, "--build", "false") // it skips if there is no sandbox at all
+	script := `umask 077; exec parley grade "$0" --results "$1" --build "false" --csv -`
+	if out, _ := exec.CommandContext(t.Context(), "sh", "-c", script, class, t.TempDir()).CombinedOutput(); !strings.Contains(string(out), "exit status") ||
+		strings.Contains(string(out), "no sandbox") {
+		t.Errorf("%s", out)
+	}
+}
+
 // courseWithFreePort returns the file of a course whose sum server has a free port.
 func courseWithFreePort(t *testing.T) string {
 	t.Helper()

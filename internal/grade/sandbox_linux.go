@@ -20,6 +20,9 @@ import (
 // nobody is the user and group without files.
 const nobody = 65534
 
+// usualMask replaces the teacher's umask, which may lock the program out of its own folders.
+const usualMask = 0o022
+
 // isolate makes a judge the first process of new namespaces. It has its own network, and
 // all its descendants end with it.
 func isolate(judge *exec.Cmd) {
@@ -61,6 +64,7 @@ func (b *box) seal(disk string, size uint64) error {
 	if b.parley, err = os.Executable(); err != nil {
 		return err
 	}
+	unix.Umask(usualMask)
 	const inodes = 100_000 // each needs memory, too
 	for _, step := range []struct {
 		what string

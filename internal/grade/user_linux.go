@@ -28,7 +28,8 @@ func (b *box) separate(ctx context.Context) error {
 	if os.Geteuid() != 0 {
 		return errors.New("only root can run a program as another user")
 	}
-	if err := cmp.Or(hideFiles(), os.Mkdir(b.home, 0o755), b.claimUser(ctx)); err != nil {
+	unix.Umask(usualMask)
+	if err := cmp.Or(hideFiles(), os.Chmod(filepath.Dir(b.home), 0o755), os.Mkdir(b.home, 0o755), b.claimUser(ctx)); err != nil {
 		return err
 	}
 	if text, err := b.asUser(ctx, "test", "-x", b.home); err != nil {
