@@ -387,7 +387,7 @@ export const sender = (name, ...more) => el("div", "sender", el("bdi", `name hue
 export function messageTexts(messages, expanded = () => {}) {
   const texts = messages.map((m) => ordered(m.text));
   const visible = visibleOf(texts);
-  return new Map(messages.map((m, i) => [m, messageText(texts[i], visible, expanded)]));
+  return new Map(messages.map((m, i) => [m, messageText(texts[i], visible[i], expanded)]));
 }
 
 /**

@@ -44,8 +44,13 @@ const folded = 1000;
  */
 const foldedTogether = 200_000;
 const minFolded = 100;
-/** Beyond so many different characters, each gets only minFolded. The browser looks for a font for each one. */
+/**
+ * The browser looks for a font for each new character. Beyond so many different ones, the texts
+ * that are not ASCII share foldedRare characters, but each gets minRare.
+ */
 const maxDifferent = 5000;
+const foldedRare = 10_000;
+const minRare = 10;
 
 /**
  * Returns how many characters are visible of each of the texts that appear at once. Every view
@@ -56,7 +61,10 @@ const maxDifferent = 5000;
 export function visibleOf(texts, most = folded) {
   const long = texts.filter((text) => text.length > minFolded);
   const share = Math.max(minFolded, Math.min(most, Math.floor(foldedTogether / long.length)));
-  return new Set(long.map((text) => text.slice(0, share)).join("")).size > maxDifferent ? minFolded : share;
+  const rare = texts.map((text) => text.slice(0, share)).map((shown) => (/[^\t -~]/.test(shown) ? shown : ""));
+  if (new Set(rare.join("")).size <= maxDifferent) return texts.map(() => share);
+  const rareShare = Math.max(minRare, Math.min(minFolded, Math.floor(foldedRare / rare.filter(Boolean).length)));
+  return rare.map((shown) => (shown ? rareShare : share));
 }
 
 /**

@@ -82,7 +82,7 @@ export class WireView {
     const focused = list.contains(document.activeElement);
     const lines = this.#pending.map(({ line }) => spelled(line));
     const visible = visibleOf(lines, folded);
-    list.append(...this.#pending.splice(0).map((pending, i) => this.#row(pending, lines[i], visible)));
+    list.append(...this.#pending.splice(0).map((pending, i) => this.#row(pending, lines[i], visible[i])));
     while (list.children.length > maxLines) list.firstElementChild?.remove();
     // Tab reaches one row; the arrow keys reach the others.
     if (!list.querySelector('[tabindex="0"]')) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findCompletion, next } from "../assets/compose.js";
 import { messageClasses } from "../assets/log.js";
-import { day, hue, mentions, pieces } from "../assets/text.js";
+import { day, hue, mentions, pieces, visibleOf } from "../assets/text.js";
 
 const links = (text) => pieces(text).flatMap((p) => (p.href ? [p.text] : []));
 
@@ -106,4 +106,11 @@ test("completion goes through all matching names", () => {
   assert.deepEqual(next(findCompletion("hi b, you", 4, ["bob"])), { value: "hi bob , you", caret: 7 });
   assert.equal(findCompletion("hi ", 3, ["bob"]), null);
   assert.equal(findCompletion("x", 1, ["bob"]), null);
+});
+
+test("many short texts of different letters are folded, but not the plain ones among them", () => {
+  const letters = (i) => String.fromCodePoint(...Array.from({ length: 20 }, (_, k) => 0x4e00 + 20 * i + k));
+  const texts = Array.from({ length: 1000 }, (_, i) => letters(i));
+  assert.deepEqual(visibleOf(["plain", ...texts]).slice(0, 2), [1000, 10]);
+  assert.equal(visibleOf(texts.slice(0, 200))[0], 1000);
 });
