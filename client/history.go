@@ -99,6 +99,11 @@ func (c *Client) CatchUp(ctx context.Context, last int64, missed func(Message)) 
 			missed(m)
 			ask = proto.Page{Range: proto.Since, ID: m.Stamp.ID}
 		}
+		if unknown {
+			if unknown, err = c.wentBack(ctx, ask.ID); err != nil {
+				return gap, err
+			}
+		}
 		switch {
 		case unknown:
 			ask = proto.Page{}
@@ -107,4 +112,20 @@ func (c *Client) CatchUp(ctx context.Context, last int64, missed func(Message)) 
 			return gap, nil
 		}
 	}
+}
+
+// wentBack tells the two meanings of an empty block with a gap apart. Either the server's IDs
+// have begun again below last, so that its messages are new. Or it has lost the messages behind its
+// newest one, and the others are old.
+func (c *Client) wentBack(ctx context.Context, last int64) (bool, error) {
+	newest, err := c.History(ctx, proto.Page{N: 1})
+	if err != nil || len(newest.Messages) == 0 {
+		return true, err
+	}
+	id := newest.Messages[0].Stamp.ID
+	if id >= last {
+		return false, nil
+	}
+	behind, err := c.History(ctx, proto.Page{Range: proto.Since, ID: id, N: 1})
+	return !behind.Gap, err
 }

@@ -61,6 +61,25 @@ func TestCatchUpWhileOthersTalk(t *testing.T) {
 	}
 }
 
+// An empty block with a gap has two meanings. Only if the IDs have begun again are the server's
+// messages new.
+//
+// Rules
+func TestCatchUpAfterAnEmptyGap(t *testing.T) {
+	const three = "< @3 2026-11-22T16:49:00.123Z msg bob three"
+	for want, rest := range [][]string{
+		{"< history 0 gap"},
+		{"< history 0", "> history", "< history 1", three, "> history since 3", "< history 0"},
+	} {
+		first := []string{"> stamp", "< modeok", "> history since 5", "< history 0 gap", "> history 1", "< history 1", three, "> history since 3 1"}
+		got := 0
+		gap, err := dialogue(t, nil, append(first, rest...)...).CatchUp(t.Context(), 5, func(client.Message) { got++ })
+		if got != want || !gap || err != nil {
+			t.Errorf("%d messages, want %d; gap %v, %v", got, want, gap, err)
+		}
+	}
+}
+
 // A server that answers with the same page again and again does not keep CatchUp for ever.
 func TestCatchUpEnds(t *testing.T) {
 	const page = "< @6 2026-11-22T16:49:00.123Z msg bob six"

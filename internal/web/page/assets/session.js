@@ -119,16 +119,26 @@ export class Session {
       last = block.at(-1)?.id ?? last;
       // In a busy room there is always another one, but soon the live messages continue the block.
       more = block.length > 0 && !this.#deferred?.some(({ id }) => id > 0 && id <= last);
-      if (block.length === 0 && line.gap) last = await this.#loadNewest(last);
+      if (block.length === 0 && line.gap && (await this.#wentBack(last))) last = await this.#loadNewest(last);
     }
     if (first) last = await this.#loadNewest(0);
-    const gap = chat.gapNext;
+    const gap = chat.gapNext || (first && last > 0); // an unsure message may be before the newest block
     const deferred = this.#deferred ?? [];
     this.#deferred = null;
     // A public message without a stamp came before the answer to `stamp`, so it is in the
     // history. One with ID 0 is in no history (X-3).
     for (const line of deferred) if (line.id > last || (line.id === 0 && line.time)) chat.receive(line);
     chat.caughtUp(gap);
+  }
+
+  /**
+   * Tells the two meanings of an empty block with a gap apart (X-7). Either the server's IDs have
+   * begun again below last, or it has only lost the messages behind its newest one.
+   * @param {number} last
+   */
+  async #wentBack(last) {
+    const [newest] = (await this.#wire.request("history 1")).block;
+    return !newest || (newest.id < last && !(await this.#wire.request(`history since ${newest.id} 1`)).line.gap);
   }
 
   /**

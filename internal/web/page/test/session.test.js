@@ -138,24 +138,36 @@ test("if the server cannot answer a request for history, the gap is marked (X-10
 
 test("if the server does not know our last message, the page loads the newest ones (X-7)", async () => {
   await greet(["history 1", line(11, "bob", "a")]);
-  for (const [answers, want] of [
-    [
-      ["history 1", line(12, "bob", "b")],
-      ["a", "b"],
-    ],
-    [["history 1", line(3, "bob", "c")], ["c"]],
-  ]) {
-    await greetAgain(["history 0 gap"]);
-    assert.equal(socket.sent.at(-1), "history 100");
-    await socket.receive(...answers);
-    assert.deepEqual(texts(), want);
-    assert.ok(session.ready);
-  }
+  await greetAgain(["history 0 gap"]);
+  await socket.receive("history 1", line(3, "bob", "c"));
+  assert.equal(socket.sent.at(-1), "history since 3 1");
+  await socket.receive("history 0");
+  await socket.receive("history 1", line(3, "bob", "c"));
+  assert.deepEqual(texts(), ["c"]);
+  assert.ok(session.ready);
+});
+
+test("if the server has lost its newest messages, the page keeps them, and the gap follows them (X-7)", async () => {
+  await greet(["history 2", line(11, "bob", "a"), line(12, "bob", "b")]);
+  await greetAgain(["history 0 gap"]);
+  await socket.receive("history 1", line(11, "bob", "a"));
+  await socket.receive("history 0 gap");
+  await socket.receive(line(20, "bob", "c"));
+  assert.deepEqual(texts(), ["a", "b", "c"]);
+  assert.deepEqual(gaps(), [false, false, true]);
+});
+
+test("a message without an answer may be before the newest block of a room that was empty", async () => {
+  await greet(["history 0"]);
+  session.send(chat.room, "hi");
+  await greetAgain(["history 1", line(200, "bob", "b")]);
+  assert.match(JSON.stringify(chat.room.messages), /perhaps not sent/);
 });
 
 test("after a restart with an earlier clock and no history, new messages follow the old ones (X-7)", async () => {
   await greet(["history 2", line(11, "bob", "a"), line(12, "bob", "b")]);
   await greetAgain(["history 0 gap"]);
+  await socket.receive("history 0");
   await socket.receive("history 0", line(3, "bob", "c"));
   await socket.receive(line(4, "bob", "d"));
   assert.deepEqual(texts(), ["a", "b", "c", "d"]);
@@ -177,6 +189,7 @@ test("after a restart without history, the next message has the gap, whenever it
   await greet(["history 1", line(11, "bob", "a")]);
   await greetAgain(["history 0 gap"]);
   await socket.receive("history 0");
+  await socket.receive("history 0");
   await greetAgain(["history 0"]);
   await greetAgain(["history 1", line(20, "bob", "b")]);
   await socket.receive(line(21, "bob", "c"));
@@ -197,6 +210,7 @@ test("after a restart, another person may have our old name and repeat our words
   session.send(chat.room, "hi");
   await socket.receive("msgok 1 11 2026-11-22T16:49:00.011Z");
   await greetAgain(["history 0 gap"], { users: "users Anonymous8" });
+  await socket.receive("history 0");
   await socket.receive("history 0", line(20, "Anonymous7", "hi"));
   assert.deepEqual(texts(), ["hi", "hi"]);
 });
