@@ -88,6 +88,10 @@ func (b browser) Closing() {
 // browse serves one WebSocket until it ends. Without a place in the chat, the
 // connection keeps its HTTP place to the end.
 func (svc *service) browse(nc net.Conn, end func(web.Ending)) {
+	if !visitorOf(nc).stay() {
+		_ = nc.Close()
+		return
+	}
 	s, remote := svc.server, remoteOf(nc)
 	at := s.gate.enter(remote.Addr(), true)
 	if at.taken {

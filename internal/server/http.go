@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"log"
 	"log/slog"
 	"net"
@@ -60,7 +61,7 @@ func (v *visits) Accept() (net.Conn, error) {
 		}
 		at := v.enter(remoteOf(nc).Addr())
 		if at.taken {
-			return &visitor{v.svc.server.withTail(v.svc.patient(nc), at), at, nc.RemoteAddr()}, nil
+			return v.visitor(nc, at), nil
 		}
 		why := at.refusal()
 		if why.line = httpFull; why.limit == notAllowed {
@@ -68,6 +69,17 @@ func (v *visits) Accept() (net.Conn, error) {
 		}
 		v.svc.turnAway(nc, at, why)
 	}
+}
+
+// visitor returns a visitor that a stop closes below TLS. The HTTP server closes TLS, one connection
+// after the other, and a browser can make each wait for seconds (P-73).
+func (v *visits) visitor(nc net.Conn, at place) *visitor {
+	s := v.svc.server
+	guest := &visitor{s.withTail(v.svc.patient(nc), at), at, nc.RemoteAddr(), func() bool { return true }}
+	if v.svc.secure != nil {
+		guest.stay = context.AfterFunc(s.accepting, func() { _ = guest.Patient.Close() })
+	}
+	return guest
 }
 
 // enter takes a free place, or else that of an unused connection from the same address.
@@ -88,7 +100,8 @@ func (v *visits) enter(ip netip.Addr) place {
 type visitor struct {
 	*wire.Patient
 	place
-	client net.Addr // of the present request, whose goroutine sets it
+	client net.Addr    // of the present request, whose goroutine sets it
+	stay   func() bool // lets it outlive the beginning of a stop; false if that has closed it
 }
 
 // RemoteAddr returns the address of the client, also behind a proxy.
@@ -97,6 +110,7 @@ func (v *visitor) RemoteAddr() net.Addr { return v.client }
 // Close returns the place once the descriptor is free.
 func (v *visitor) Close() error {
 	defer v.leave()
+	v.stay()
 	return v.Patient.Close()
 }
 

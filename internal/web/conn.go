@@ -2,6 +2,7 @@ package web
 
 import (
 	"bufio"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -238,8 +239,17 @@ func (c *conn) endsWith(e Ending) {
 func (c *conn) beginEnd() {
 	c.noWrite = true
 	if c.hard == nil {
-		c.hard = time.AfterFunc(closeWithin, func() { _ = c.nc.Close() })
+		c.hard = time.AfterFunc(closeWithin, c.abort)
 	}
+}
+
+// abort closes the connection below TLS, whose own Close can wait for a browser that does not read.
+func (c *conn) abort() {
+	nc := c.nc
+	if secure, ok := nc.(*tls.Conn); ok {
+		nc = secure.NetConn()
+	}
+	_ = nc.Close()
 }
 
 // end records why nothing more arrives. A browser that has closed reads no more
@@ -287,8 +297,8 @@ func (c *conn) hangUp() {
 	c.out.drop()
 	<-c.sending
 	<-c.received // the browser has closed too, or its time is over
-	c.hard.Stop()
 	_ = c.nc.Close()
+	c.hard.Stop()
 	c.flush.Wait()
 }
 

@@ -1,9 +1,11 @@
 package web
 
 import (
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
+	"net/http/httptest"
 	"os"
 	"testing"
 	"testing/synctest"
@@ -65,4 +67,48 @@ func TestTimeForAPong(t *testing.T) {
 			}
 		})
 	}
+}
+
+// deadlocked is a network that reports its end. Its writes ignore deadlines, so only that ends them.
+type deadlocked struct {
+	net.Conn
+	closed chan struct{}
+}
+
+func (deadlocked) SetWriteDeadline(time.Time) error { return nil }
+
+func (d deadlocked) Close() error {
+	defer close(d.closed)
+	return d.Conn.Close()
+}
+
+// TLS can wait for seconds in its Close, while a read of it answers the peer. The end does not wait
+// for that.
+//
+// Rules: P-73
+func TestEndWhileTLSWrites(t *testing.T) {
+	near, far := net.Pipe()
+	defer far.Close()
+	below := deadlocked{near, make(chan struct{})}
+	secure := tls.Server(below, &tls.Config{Certificates: certificates(), SessionTicketsDisabled: true})
+	go secure.Read(make([]byte, 1))
+	if err := tls.Client(far, &tls.Config{InsecureSkipVerify: true}).Handshake(); err != nil {
+		t.Fatal(err)
+	}
+	_, _ = io.WriteString(far, "\x17\x03\x03\xff\xff")
+	if _, err := far.Read(make([]byte, 1)); err != nil { // the rest of the alert waits
+		t.Fatal(err)
+	}
+	_ = newConn(secure, nil, 0).SetWriteDeadline(past)
+	select {
+	case <-below.closed:
+	case <-time.After(20 * time.Second):
+		t.Error("the connection is still open")
+	}
+}
+
+func certificates() []tls.Certificate {
+	s := httptest.NewTLSServer(nil)
+	defer s.Close()
+	return s.TLS.Certificates
 }
