@@ -75,7 +75,7 @@ func (r *Alone) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 		reply.Lines = r.hub.Users()
 	case session.Settle:
 		if a.Verb != proto.Inbox {
-			m.turn(a.Verb)
+			m.newQuery().turn(a.Verb)
 			return reply, false
 		}
 	default:

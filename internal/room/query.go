@@ -20,14 +20,21 @@ type query struct {
 	stop   context.CancelFunc
 	done   func()    // ends the turn; nil before and after it
 	until  time.Time // when it is refused; zero before the peer's EOF
+	early  func()    // in a cluster: ends the wait for other nodes; nil after that
 }
 
-// turn waits until m may query the history. The reply has the newest ID at that moment.
-func (m *Member) turn(verb proto.Verb) {
+// newQuery begins m's next query.
+func (m *Member) newQuery() *query {
 	l := &query{member: m}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	m.query = l
-	m.conn.Touch() // for Probe: in a cluster, EOF may have arrived since the command
+	return l
+}
+
+// turn waits until the query may read the history. The reply has the newest ID at that moment.
+func (l *query) turn(verb proto.Verb) {
+	m := l.member
+	l.early = nil
 	m.out.Go(func() {
 		done, err := m.room.archive().Turn(l.ctx, verb)
 		if err != nil {
@@ -107,7 +114,10 @@ func (l *query) end() {
 
 // cancel cancels the query, if there is one.
 func (l *query) cancel() {
-	if l != nil {
-		l.stop()
+	if l == nil {
+		return
+	}
+	if l.stop(); l.early != nil {
+		l.early()
 	}
 }

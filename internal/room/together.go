@@ -40,7 +40,13 @@ func (r *Together) outside() *Outside { return &r.out }
 func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 	switch {
 	case a.Kind == session.Settle && a.Verb != proto.Inbox:
-		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { m.turn(a.Verb) })
+		q := m.newQuery()
+		q.early = func() {
+			m.unsettle()
+			m.knowsMessages = false
+			q.turn(a.Verb) // it is cancelled, so it gets none
+		}
+		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { q.turn(a.Verb) })
 		return reply, false
 	case a.Kind == session.Leave:
 		if m.away++; m.State() >= session.Draining {

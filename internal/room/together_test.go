@@ -250,7 +250,7 @@ func TestEndedMemberStopsWaitingForOtherNodes(t *testing.T) {
 	for _, line := range []string{"users\n", "inbox\n", "history\n"} {
 		var m room.Member
 		var posted []func()
-		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
+		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }, Go: func(func()) {}}
 		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
 		m.Receive(time.Now(), []byte(line))
 		m.Lost(time.Now())
@@ -296,5 +296,21 @@ func TestOnlyQueriesWaitToAnswer(t *testing.T) {
 		if m.Receive(time.Now(), []byte(line)); m.WaitsToAnswer() != want {
 			t.Errorf("%q: want %v", line, want)
 		}
+	}
+}
+
+// A query that waits for other nodes has the same limit after EOF as one that waits for its turn.
+//
+// Rules: P-11, X-10
+func TestQueryStopsWaitingForOtherNodes(t *testing.T) {
+	n, now, begun := new(nodes), time.Unix(0, 0), 0
+	var m room.Member
+	out := room.Outside{Now: func() time.Time { return now }, Go: func(func()) { begun++ }}
+	m.Join(room.NewTogether(out, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Receive(now, []byte("history\nusers\n"))
+	m.EOF(now)
+	m.Probe()
+	if m.Timeout(now.Add(time.Second)); !n.gaveUp || begun != 1 {
+		t.Errorf("it has given up: %v; %d queries have begun", n.gaveUp, begun)
 	}
 }
