@@ -332,7 +332,8 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 		defer close(entries)
 		defer cancel()
 		defer stop()
-		for pull(consumer, cap(entries), pass, jetstream.FetchContext(ctx), jetstream.FetchHeartbeat(heartbeat)) == nil {
+		for err := error(nil); err == nil; {
+			err = pull(consumer, cap(entries), pass, jetstream.FetchContext(ctx), jetstream.FetchHeartbeat(heartbeat))
 		}
 	}()
 	return entries, nil

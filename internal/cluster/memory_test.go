@@ -93,8 +93,8 @@ func TestBurstWaitsOnTheNode(t *testing.T) {
 	})
 	jam.open()
 	replies.Wait()
-	settle(two)
-	listener.hears(long, long)
+	first.says("end")
+	listener.hears(long, long, "msg "+first.name+" end")
 }
 
 // A node that loses NATS delivers the messages on their way itself, one in each turn. All at once
