@@ -53,19 +53,20 @@ func TestPresses(t *testing.T) {
 // In the keys, a comma is a pause of 100 ms.
 func TestUnmarked(t *testing.T) {
 	for typed, want := range map[string]string{
-		"a\r,b\r\n,c\r\x04":       "a\rb\rc\r\x04",
-		"a\r\rb\x03,,,,\rc\r":     `a"\r\rb\rc\r"`,
-		"a\nb,c,d,e,,,h,\r":       `a"\rbcde"` + "h\r",
-		"a\r/quit\r,,,,,,\r,b":    `a"\r/quit\r"` + "\rb",
-		"a\ré\x7f/b\r\x7f":        `a"\r/b\r"`,
-		"a\rb\rc d\x15/e\r":       `a"\rb\r/e\r"`,
-		"a\r\x1b[31mb\r":          `a"\rb\r"`,
-		"a\r\x1b(B\x1b[mb\r":      `a"\r(Bb\r"`,
-		"a\r\f\x1b[1Gb\r":         `a"\rb\r"`,
-		"a\r\x1b,b":               "a\rb",
-		"a\r\x1b[20,0~b\x1b[201~": "a\rb",
-		"a\r\x1b[A":               "a\r\x1b[A",
-		"a\rb c \x17d\r\x17":      `a"\rb d\r"`,
+		"a\r,b\r\n,c\r\x04":           "a\rb\rc\r\x04",
+		"a\r\rb\x03,,,,\rc\r":         `a"\r\rb\rc\r"`,
+		"a\nb,c,d,e,,,h,\r":           `a"\rbcde"` + "h\r",
+		"a\r/quit\r,,,,,,\r,b":        `a"\r/quit\r"` + "\rb",
+		"a\ré\x7f/b\r\x7f":            `a"\r/b\r"`,
+		"a\rb\rc d\x15/e\r":           `a"\rb\r/e\r"`,
+		"a\r\x1b[31mb\r":              `a"\rb\r"`,
+		"a\r\x1b(B\x1b[mb\r":          `a"\r(Bb\r"`,
+		"a\r\f\x1b[1Gb\r":             `a"\rb\r"`,
+		"a\r\x1b,b":                   "a\rb",
+		"a\r\x1b[20,0~b\x1b[201~":     "a\rb",
+		"a\rb\x1b[200~c\r/d\x1b[201~": `a"\rb"c /d`,
+		"a\r\x1b[A":                   "a\r\x1b[A",
+		"a\rb c \x17d\r\x17":          `a"\rb d\r"`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			in, keyboard := io.Pipe()

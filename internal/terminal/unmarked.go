@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/charmbracelet/x/ansi"
 )
 
 // Without marks, speed tells a paste from keys (decision 37).
@@ -47,7 +49,7 @@ func (u unmarked) next() (string, error) {
 	var paste []byte
 	// Only fast keys prolong the paste. So it ends soon if a user has typed ahead, and goes on.
 	for last, end := time.Now(), time.Now().Add(PasteGap); u.arrives(time.Until(end)); last = time.Now() {
-		if len(paste) == 0 && u.keyFollows() {
+		if next := u.arrived(); len(paste) == 0 && typedAhead.Match(next) || bytes.HasPrefix(next, []byte(ansi.BracketedPasteStart)) {
 			break
 		}
 		if key, _ := u.key(); isText(key) { // arrives has excluded an error
@@ -70,11 +72,11 @@ func (u unmarked) next() (string, error) {
 // a program may begin with any other control code.
 var typedAhead = regexp.MustCompile(`^([\x03\x04\x10\x12\x19\x1a]|\x1b([\[O]A|\[200~|(\[2?0?0?)?$))`)
 
-// keyFollows reports whether the input that has arrived cannot continue a paste.
-func (u unmarked) keyFollows() bool {
+// arrived returns the next input, without reading it.
+func (u unmarked) arrived() []byte {
 	_, _ = u.in.Peek(1) // fills the buffer
 	all, _ := u.in.Peek(u.in.Buffered())
-	return typedAhead.Match(all)
+	return all
 }
 
 // erase applies a key that deletes within the last line. A user who has typed ahead would
