@@ -107,14 +107,17 @@ export class Session {
     const chat = this.#chat;
     const from = chat.last;
     let last = from;
+    let gap = chat.gapNext;
     const first = chat.room.newest === 0;
     for (let more = !first, blocks = 0; more; blocks++) {
       if (blocks === maxBlocks) {
         last = await this.#loadNewest(from, true);
+        gap = true;
         break;
       }
       const { line, block } = await this.#wire.request(`history since ${last}`);
       chat.gapNext = line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
+      gap ||= chat.gapNext;
       chat.addHistory(block, from);
       last = block.at(-1)?.id ?? last;
       // In a busy room there is always another one, but soon the live messages continue the block.
@@ -122,7 +125,7 @@ export class Session {
       if (block.length === 0 && line.gap && (await this.#wentBack(last))) last = await this.#loadNewest(last);
     }
     if (first) last = await this.#loadNewest(0);
-    const gap = chat.gapNext || (first && last > 0); // an unsure message may be before the newest block
+    gap ||= first && last > 0; // an unsure message may be before the newest block
     const deferred = this.#deferred ?? [];
     this.#deferred = null;
     // A public message without a stamp came before the answer to `stamp`, so it is in the

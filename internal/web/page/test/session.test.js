@@ -157,6 +157,14 @@ test("if the server has lost its newest messages, the page keeps them, and the g
   assert.deepEqual(gaps(), [false, false, true]);
 });
 
+test("a message without an answer may be in a gap", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  session.send(chat.room, "hi");
+  await greetAgain(["history 1 gap", line(20, "bob", "b")]);
+  await socket.receive("history 0");
+  assert.match(JSON.stringify(chat.room.messages), /perhaps not sent/);
+});
+
 test("a message without an answer may be before the newest block of a room that was empty", async () => {
   await greet(["history 0"]);
   session.send(chat.room, "hi");
