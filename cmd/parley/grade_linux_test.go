@@ -49,7 +49,11 @@ func gradesOf(t *testing.T, class string, flags ...string) map[string]map[string
 		t.Fatal(err)
 	}
 	args := slices.Concat([]string{"grade", class, "--results", t.TempDir(), "--read", filepath.Dir(parley), "--csv", "-"}, flags)
-	cmd := exec.CommandContext(t.Context(), parley, args...)
+	judge := filepath.Join(t.TempDir(), "parley") // the sandbox hides this one
+	if err := os.Link(parley, judge); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), judge, args...)
 	root, err := os.Open("/")
 	if err != nil {
 		t.Fatal(err)

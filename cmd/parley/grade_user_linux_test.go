@@ -115,3 +115,24 @@ func courseWithFreePort(t *testing.T) string {
 	}
 	return file
 }
+
+// parley would get all points as a submission. It is often installed next to compilers.
+func TestSandboxHidesParleyInAVisibleFolder(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/eve", "sum-server", "true")
+	gradesOf(t, class, "--build", "false") // it skips if there is no sandbox at all
+	parley, _ := exec.LookPath("parley")
+	args := []string{"grade", class, "--results", t.TempDir(), "--read", filepath.Dir(parley), "--build", parley + " version && exit 7", "--csv", "-"}
+	if out, _ := exec.CommandContext(t.Context(), parley, args...).CombinedOutput(); !strings.Contains(string(out), "exit status 126") {
+		t.Errorf("%s", out)
+	}
+}
+
+// The terminal's Ctrl+C must not reach the judge: a second one would end it before it has tidied up.
+func TestJudgeHasItsOwnGroup(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/eve", "sum-server", "true", "build.sh", `set -- $(cat /proc/$PPID/stat); [ $1 = $5 ]; exit 4$?`)
+	if out := gradeInContainer(t, class, "--build", "sh build.sh"); !strings.Contains(out, "exit status 40") {
+		t.Error(out)
+	}
+}

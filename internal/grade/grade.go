@@ -173,7 +173,7 @@ func (o *Options) checkHidden() error {
 	}
 	for _, secret := range []string{o.Folder, o.Results} {
 		for _, visible := range slices.Concat(system, o.Read) {
-			if isWithin(secret, visible) {
+			if _, ok := below(secret, visible); ok {
 				return fmt.Errorf("submissions could read %s, because the sandbox shows %s; move it to another place", secret, visible)
 			}
 		}
@@ -181,12 +181,12 @@ func (o *Options) checkHidden() error {
 	return nil
 }
 
-// isWithin reports whether a path leads into a folder, through whatever links.
-func isWithin(path, folder string) bool {
+// below returns a path's name within a folder, if it leads there through whatever links.
+func below(path, folder string) (rest string, ok bool) {
 	path, _ = filepath.EvalSymlinks(path)
 	folder, _ = filepath.EvalSymlinks(folder) // empty if it does not exist
 	rest, err := filepath.Rel(folder, path)
-	return err == nil && filepath.IsLocal(rest)
+	return rest, err == nil && filepath.IsLocal(rest)
 }
 
 // parts returns the parts that count, which are the same for all students. Unless the course names
@@ -222,6 +222,7 @@ type task struct {
 	part    *Part
 	program course.Program
 	result  *Grade
+	wrong   error // in its project.toml
 }
 
 // tasks returns all programs of a class, and marks those that were not handed in.
@@ -236,7 +237,7 @@ func (o *Options) tasks(class *Class) (all []task) {
 			program.Build = cmp.Or(o.Commands.Of(part.Name).Build, program.Build)
 			switch {
 			case program.Run != "":
-				all = append(all, task{student.Name, part, program, g})
+				all = append(all, task{student.Name, part, program, g, wrong})
 			case wrong != nil:
 				g.Problem = wrong.Error()
 				fallthrough
@@ -263,6 +264,9 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 	}
 	if err != nil { // only this grade is missing, and the next run tries again
 		outcome.Problem = err.Error()
+	}
+	if outcome.Problem != "" && t.wrong != nil {
+		outcome.Problem = fmt.Sprintf("%v; %s", t.wrong, outcome.Problem) // that may be the cause
 	}
 	g.Outcome = outcome
 	if g.Problem == "" {
@@ -329,6 +333,8 @@ func (o *Options) judge(ctx context.Context, job *Job) (outcome Outcome, err err
 	cmd.WaitDelay = 10 * time.Second
 	if job.Sandbox {
 		isolate(cmd)
+	} else {
+		detach(cmd)
 	}
 	if err := cmd.Start(); err != nil {
 		return outcome, err

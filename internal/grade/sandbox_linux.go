@@ -20,8 +20,11 @@ import (
 // nobody is the user and group without files.
 const nobody = 65534
 
-// usualMask replaces the teacher's umask, which may lock the program out of its own folders.
+// usualMask replaces the teacher's umask, which may lock the program out of its folders.
 const usualMask = 0o022
+
+// detach keeps the terminal's signals from a judge. It ends when its input does, and tidies up first.
+func detach(judge *exec.Cmd) { judge.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 
 // isolate makes a judge the first process of new namespaces. It has its own network, and
 // all its descendants end with it.
@@ -170,6 +173,19 @@ func parents(folder string) (words []string) {
 	return words
 }
 
+// namesOfParley returns the names under which the sandbox would show this program.
+func (b *box) namesOfParley() (names []string) {
+	if slices.ContainsFunc(system, func(folder string) bool { return strings.HasPrefix(b.parley, folder+"/") }) {
+		names = append(names, b.parley)
+	}
+	for _, folder := range b.read {
+		if rest, ok := below(b.parley, folder); ok {
+			names = append(names, filepath.Join(folder, rest))
+		}
+	}
+	return names
+}
+
 // wrap makes a command run in the sandbox, or as a separate user.
 func (b *box) wrap(command []string) []string {
 	if !b.sandboxed && b.user != 0 {
@@ -189,15 +205,15 @@ func (b *box) wrap(command []string) []string {
 			words = append(words, "--ro-bind-try", folder, folder)
 		}
 	}
-	if slices.ContainsFunc(system, func(folder string) bool { return strings.HasPrefix(b.parley, folder+"/") }) {
-		words = append(words, "--ro-bind", "/dev/null", b.parley)
-	}
 	words = append(words, "--dir", "/home", "--proc", "/proc", "--dev", "/dev")
 	for name, place := range places {
 		words = append(words, "--bind", filepath.Join(filepath.Dir(b.home), name), place)
 	}
 	for _, folder := range b.read {
 		words = append(append(words, parents(folder)...), "--ro-bind", folder, folder)
+	}
+	for _, name := range b.namesOfParley() {
+		words = append(words, "--ro-bind", "/dev/null", name)
 	}
 	words = append(words, "--remount-ro", "/dev", "--remount-ro", "/", "--chdir", insideHome)
 	if b.user != 0 {

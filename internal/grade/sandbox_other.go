@@ -10,6 +10,8 @@ import (
 	"parley/internal/course"
 )
 
+func detach(*exec.Cmd) {}
+
 func isolate(*exec.Cmd) {}
 
 func capacity(uint64) int { return 1 }
