@@ -46,7 +46,7 @@ const foldedTogether = 200_000;
 const minFolded = 100;
 /**
  * The browser looks for a font for each new character. Beyond so many different ones, the texts
- * that are not ASCII share foldedRare characters, but each gets minRare.
+ * that bring more share foldedRare characters, but each gets minRare.
  */
 const maxDifferent = 5000;
 const foldedRare = 10_000;
@@ -61,10 +61,17 @@ const minRare = 10;
 export function visibleOf(texts, most = folded) {
   const long = texts.filter((text) => text.length > minFolded);
   const share = Math.max(minFolded, Math.min(most, Math.floor(foldedTogether / long.length)));
-  const rare = texts.map((text) => text.slice(0, share)).map((shown) => (/[^\t -~]/.test(shown) ? shown : ""));
-  if (new Set(rare.join("")).size <= maxDifferent) return texts.map(() => share);
-  const rareShare = Math.max(minRare, Math.min(minFolded, Math.floor(foldedRare / rare.filter(Boolean).length)));
-  return rare.map((shown) => (shown ? rareShare : share));
+  const letters = texts.map((text) => new Set(text.slice(0, share).replace(/[\t -~]+/g, "")));
+  const seen = new Set();
+  const rare = new Set();
+  // Ordinary texts have few different letters, so they come first.
+  for (const own of [...letters].sort((a, b) => a.size - b.size)) {
+    const fresh = [...own].filter((letter) => !seen.has(letter));
+    if (seen.size + fresh.length > maxDifferent) rare.add(own);
+    else for (const letter of fresh) seen.add(letter);
+  }
+  const rareShare = Math.max(minRare, Math.min(minFolded, Math.floor(foldedRare / rare.size)));
+  return letters.map((own) => (rare.has(own) ? rareShare : share));
 }
 
 /**

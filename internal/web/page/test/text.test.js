@@ -108,9 +108,9 @@ test("completion goes through all matching names", () => {
   assert.equal(findCompletion("x", 1, ["bob"]), null);
 });
 
-test("many short texts of different letters are folded, but not the plain ones among them", () => {
+test("many short texts of different letters are folded, but not the ordinary ones among them", () => {
   const letters = (i) => String.fromCodePoint(...Array.from({ length: 20 }, (_, k) => 0x4e00 + 20 * i + k));
   const texts = Array.from({ length: 1000 }, (_, i) => letters(i));
-  assert.deepEqual(visibleOf(["plain", ...texts]).slice(0, 2), [1000, 10]);
+  assert.deepEqual(visibleOf([...texts, "plain text of more than twenty different letters", "привет"]).slice(-3), [13, 1000, 1000]);
   assert.equal(visibleOf(texts.slice(0, 200))[0], 1000);
 });
