@@ -175,3 +175,27 @@ func TestPrivateMessagesOfOtherNodes(t *testing.T) {
 		t.Errorf("it held %d bytes", held)
 	}
 }
+
+// Long private messages to a silent node use up the room on the link. Short ones pass them.
+//
+// Rules: P-71
+func TestShortPrivateMessagesPass(t *testing.T) {
+	one, two, jam := openJammed(t, 1<<30)
+	bob, first, second := join(t, two), join(t, one), join(t, one)
+	usersOf(one) // now it knows bob
+	var replies sync.WaitGroup
+	replies.Add(2)
+	one.Do(func() {
+		long := "privmsg a " + strings.Repeat("x", 1<<20) + "\n"
+		one.Whisper(first.in, bob.name, hub.NewBlock([]byte(long), 1), func(error) { replies.Done() })
+		one.Whisper(second.in, bob.name, hub.NewBlock([]byte("privmsg b hi\n"), 1), func(err error) {
+			if err != nil {
+				t.Error(err)
+			}
+			replies.Done()
+		})
+		one.Drop(second.in) // too late, unless its message has waited
+	})
+	jam.open()
+	replies.Wait()
+}

@@ -21,6 +21,9 @@ const (
 	// copies is the memory of a private message on its way, as a multiple of its size. It is there
 	// as a block, as a string and as JSON, which may be twice as long.
 	copies = 4
+	// shortWhisper is the size below which a private message needs only memory, and no room on the
+	// link. Long messages to a silent node can hold that room for seconds.
+	shortWhisper = 1 << 10
 )
 
 // privateMessage is one on its way to another node.
@@ -41,6 +44,10 @@ type privateMessage struct {
 func (r *Room) Whisper(from *hub.Member, name string, b *hub.Block, reply func(error)) {
 	if r.hub.Has(name) {
 		r.whisper(name, b, false, reply)
+		return
+	}
+	if len(b.Wire()) < shortWhisper && r.whispering < r.opts.underway() {
+		r.whisperNow(name, b, reply)
 		return
 	}
 	own := &pendingBlock{Block: b, from: from}
@@ -64,16 +71,21 @@ func (r *Room) whisperQueued() {
 			w.reply(hub.ErrNoRecipient)
 			continue
 		}
-		size, later := copies*len(w.own.Wire()), false
-		r.whispering += size
-		r.whisper(w.to, w.own.Block, false, func(err error) {
-			r.whispering -= size
-			if w.reply(err); later { // else this loop continues
-				r.whisperQueued()
-			}
-		})
-		later = true
+		r.whisperNow(w.to, w.own.Block, w.reply)
 	}
+}
+
+// whisperNow sends a private message, which counts until its answer.
+func (r *Room) whisperNow(name string, b *hub.Block, reply func(error)) {
+	size, later := copies*len(b.Wire()), false
+	r.whispering += size
+	r.whisper(name, b, false, func(err error) {
+		r.whispering -= size
+		if reply(err); later { // else the caller continues
+			r.whisperQueued()
+		}
+	})
+	later = true
 }
 
 // whisper tries once more if nobody has the name, unless settled is set. Before the
