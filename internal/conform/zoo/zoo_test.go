@@ -47,7 +47,11 @@ func TestMistakes(t *testing.T) {
 			}
 			report := runWith(alone.RLocker())
 			// A busy machine may hide a wrong time or a race, and the other runs are most of its load.
-			for retries := 3; retries > 0 && len(failures(report)) == 0; retries-- {
+			// It may also show a race to an earlier check of the same rule.
+			byChance := func(failed []conform.Result) bool {
+				return len(failed) == 0 || failed[0].Check.Rule == m.Rule && failed[0].Check.ID != m.Check
+			}
+			for retries := 3; retries > 0 && byChance(failures(report)); retries-- {
 				report = runWith(&alone)
 			}
 			nameTrueCauses(t, m, report)
