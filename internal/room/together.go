@@ -44,7 +44,7 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 		q.early = func() {
 			m.unsettle()
 			m.knowsMessages = false
-			q.turn(a.Verb) // it is cancelled, so it gets none
+			q.turn(a.Verb) // it is cancelled, so it finds nothing
 		}
 		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { q.turn(a.Verb) })
 		return reply, false
