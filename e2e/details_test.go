@@ -101,7 +101,6 @@ func TestFocusStays(t *testing.T) {
 	c.send("privmsg alice psst")
 	press(`document.querySelector("#conversations .close")`)
 	tb.wait(`document.querySelectorAll("#conversations li").length === 1`)
-	tb.run(`document.querySelector("#log").append(Object.assign(document.createElement("div"), { style: "height: 3000px" }))`)
 	press(`document.querySelector("#show-wire")`)
 	press(`document.querySelector("#hide-wire")`)
 	s.stop()

@@ -144,30 +144,37 @@ func TestLongTexts(t *testing.T) {
 	tb.waitText("trouble at http://a.example")
 	tb.wait(`document.querySelector("#log .message:last-child a")?.href === "http://b.example/"`)
 	tb.shot("wide-long")
-	// cost returns the time in which the browser lays out 50 elements at eight widths.
+	// cost returns the time in which the browser lays out 50 elements at eight widths. They are
+	// outside the log, which removes foreign elements whenever it draws.
 	cost := func(element string) time.Duration {
 		t.Helper()
 		tb.run(fmt.Sprintf(`import("/assets/log.js").then(({ messageTexts }) => {
-			window.box = document.querySelector("#log").appendChild(document.createElement("div"));
+			window.box = document.body.appendChild(document.createElement("div"));
+			box.style.position = "fixed";
 			box.append(...Array.from({ length: 50 }, () => %s));
 			box.offsetHeight;
 		})`, element))
 		defer tb.run(`box.remove()`)
 		return tb.layoutTime(`for (let width = 700; width > 300; width -= 50) { box.style.width = width + "px"; box.offsetHeight; }`)
 	}
-	words := cost(`Object.assign(document.createElement("p"), { className: "text", textContent: "some words ".repeat(90) })`)
-	lay := func(text string) float64 {
+	// Even processor time varies by a factor of two, so a text fails only if it is always too slow.
+	check := func(text string, most float64) {
 		t.Helper()
-		return cost(fmt.Sprintf(`[...messageTexts([{ text: %s }]).values()][0]`, quote(text))).Seconds() / words.Seconds()
-	}
-	for i, text := range long() {
-		if ratio := lay(text); ratio > 50 {
-			t.Errorf("text %d, %.20q, takes %.0f times as long as words", i, text, ratio)
+		var ratios []float64
+		for range 3 {
+			words := cost(`Object.assign(document.createElement("p"), { className: "text", textContent: "some words ".repeat(90) })`)
+			ratio := cost(fmt.Sprintf(`[...messageTexts([{ text: %s }]).values()][0]`, quote(text))).Seconds() / words.Seconds()
+			if ratio <= most {
+				return
+			}
+			ratios = append(ratios, ratio)
 		}
+		t.Errorf("%.20q takes %.0f times as long as words", text, ratios)
 	}
-	if ratio := lay(strings.Repeat("AV", 500)); ratio > 5 { // with kerning it is 15
-		t.Errorf("kerned letters take %.0f times as long as words", ratio)
+	for _, text := range long() {
+		check(text, 50)
 	}
+	check(strings.Repeat("AV", 500), 5) // with kerning it is 15
 }
 
 // TestShowAll expands a long message. It stays in its position when others arrive, and when
