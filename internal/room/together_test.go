@@ -81,30 +81,18 @@ func TestEndedMemberIsNotARecipient(t *testing.T) {
 	}
 }
 
-// touches counts how often the driver is asked to look at a member.
-type touches struct {
-	conn
-	n int
-}
-
-func (c *touches) Touch() { c.n++ }
-
-// The peer's EOF may arrive before the query begins to wait for its turn. The driver must then
-// probe again, or the query holds the name for as long as it waits.
+// The peer's EOF may arrive before the query begins to wait for its turn. The query must not hold the
+// name for as long as it waits.
 //
 // Rules: P-11
 func TestQueryAfterEOFIsProbed(t *testing.T) {
-	n, c := new(nodes), new(touches)
+	n := new(nodes)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now, Go: func(func()) {}}, n, nil), c, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now, Go: func(func()) {}}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
 	m.Receive(time.Now(), []byte("history\nmsg hi\n"))
 	m.EOF(time.Now())
 	m.Probe()
-	c.n = 0
-	if n.replies[0](); c.n > 0 {
-		m.Probe()
-	}
-	if m.Deadline().IsZero() {
+	if n.replies[0](); m.Deadline().IsZero() {
 		t.Error("the query has no deadline")
 	}
 }
