@@ -3,8 +3,10 @@ package cluster_test
 import (
 	"io"
 	"net"
+	"regexp"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
@@ -18,6 +20,7 @@ type cable struct {
 	to       string
 	running  sync.WaitGroup
 	frozen   sync.RWMutex // while it is locked, nothing passes
+	losing   atomic.Bool  // the next entry from a stream does not arrive
 
 	mu    sync.Mutex // guards all below
 	whole bool
@@ -75,8 +78,14 @@ type plug struct {
 func (e plug) Write(b []byte) (int, error) {
 	e.of.frozen.RLock()
 	e.of.frozen.RUnlock() //nolint:staticcheck // it only waits
+	if at := streamEntry.FindSubmatchIndex(b); at != nil && e.of.losing.Swap(false) {
+		copy(b[at[2]:at[3]], "00000") // the library drops what is for an unknown subscription
+	}
 	return e.Writer.Write(b)
 }
+
+// streamEntry finds the number of the subscription to which NATS sends an entry.
+var streamEntry = regexp.MustCompile(`MSG \S+ (\d+) \$JS\.ACK\.`)
 
 // hold notes the ends of a connection, unless the cable is cut.
 func (c *cable) hold(ends ...net.Conn) bool {

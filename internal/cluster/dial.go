@@ -316,18 +316,14 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 	// NATS counts entries as delivered that were lost with a connection.
 	ctx, cancel := context.WithCancel(ctx)
 	stop := n.whenBroken(cancel)
-	var last uint64
-	pass := func(m jetstream.Msg, meta *jetstream.MsgMetadata) error {
-		if last++; meta.Sequence.Consumer != last {
-			return errors.New("an entry is missing")
-		}
+	pass := complete(func(m jetstream.Msg, meta *jetstream.MsgMetadata) error {
 		select {
 		case entries <- n.entry(from, m, meta):
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	}
+	})
 	go func() { // the reader of entries waits for its end
 		defer close(entries)
 		defer cancel()
@@ -341,6 +337,20 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 
 // receiver takes an entry as the library has it.
 type receiver func(jetstream.Msg, *jetstream.MsgMetadata) error
+
+var errMissing = errors.New("an entry is missing")
+
+// complete passes on the entries of one consumer, and fails if one was lost on its way. NATS does not
+// send it again.
+func complete(to receiver) receiver {
+	var last uint64
+	return func(m jetstream.Msg, meta *jetstream.MsgMetadata) error {
+		if last++; meta.Sequence.Consumer != last {
+			return errMissing
+		}
+		return to(m, meta)
+	}
+}
 
 // pull waits for entries, and passes on up to count of them and up to pullBytes, or a single longer
 // one. The library's endless iterator stalls if entries use up a limit of bytes exactly.
@@ -403,7 +413,10 @@ func (n *remote) Read(ctx context.Context, from uint64, count int) (found []Entr
 		found = append(found, n.entry(Messages, m, meta))
 		return nil
 	}
-	err = pull(consumer, int(min(info.NumPending, uint64(count))), add, jetstream.FetchContext(ctx))
+	err = pull(consumer, int(min(info.NumPending, uint64(count))), complete(add), jetstream.FetchContext(ctx))
+	if err == nil && len(found) == 0 {
+		return nil, errMissing
+	}
 	return found, err
 }
 

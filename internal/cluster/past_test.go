@@ -79,6 +79,27 @@ func TestLongMessagesAreReadInPieces(t *testing.T) {
 	}
 }
 
+// NATS does not repeat an entry that was lost on its way, for example between two of its servers.
+//
+// Rules: X-7
+func TestLostEntryIsReadAgain(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	cable := newCable(t, nats)
+	one := open(t, nats, cluster.Options{Remember: 1, URLs: cable.url()})
+	a := join(t, one)
+	for i := range 30 { // more than one read, or the library would notice by their number
+		a.says(fmt.Sprintf("<%d>%s", i, strings.Repeat("x", 45_000)))
+	}
+	eventually(t, "a read loses an entry", func() bool { // the log of names has entries too
+		retries := one.Stats.Retries.Load()
+		cable.losing.Store(true)
+		if got := history(t, one, proto.Page{Range: proto.Since, ID: 1, N: 30}); !strings.Contains(got, "<0>") {
+			t.Fatalf("got %.80q", got)
+		}
+		return one.Stats.Retries.Load() > retries
+	})
+}
+
 // Clients take an empty block for the start of the history, so a partitioned node refuses instead.
 //
 // Rules: X-6
