@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"parley/internal/history"
 )
@@ -27,6 +28,23 @@ func TestLogEmptiedBeforeItIsCopied(t *testing.T) {
 	if got := exported(t, file); len(got) != 1 {
 		t.Errorf("the file has %v", got)
 	}
+}
+
+// No commit has to find the damage.
+//
+// Rules: X-7
+func TestLogEmptiedWhileNobodySpeaks(t *testing.T) {
+	file := stored(t, "one")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		m.say("lost").Stored()
+		synctest.Wait()
+		must(t, os.Truncate(file+"-wal", 0))
+		time.Sleep(3 * time.Second) //nolint:forbidigo // in a synctest bubble
+		if _, err := os.Stat(file + "-gap"); err != nil || m.h.Disk().Err == nil {
+			t.Errorf("the mark: %v; the disk: %v", err, m.h.Disk().Err)
+		}
+	})
 }
 
 // If all of the log is copied, the file loses nothing. But while somebody reads, SQLite still

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	_ "embed" // the schema
@@ -221,8 +222,8 @@ func (f *file) try(do func(*sql.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	if err = do(tx); err == nil {
-		err = f.checkLog()
+	if err = f.checkLog(); err == nil { // first, because do would fail with a vague error
+		err = cmp.Or(do(tx), f.checkLog())
 	}
 	if err != nil {
 		_ = tx.Rollback() // on a full disk SQLite has done it

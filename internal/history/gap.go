@@ -24,9 +24,9 @@ func (l *Log) loadGap() {
 
 // markGap creates or removes the mark. If that fails, the next call tries again.
 func (l *Log) markGap() {
-	waits := l.overdue(markTime) > 0
+	lacks := l.overdue(markTime) > 0 || l.present() != nil
 	l.mu.Lock()
-	lacks := waits || l.unkept > l.recorded.Load()
+	lacks = lacks || l.unkept > l.recorded.Load() || errors.Is(l.disk.Err, errDamaged)
 	l.mu.Unlock()
 	if lacks == l.marked || l.file.awaitDisk(answerTime) != nil {
 		return

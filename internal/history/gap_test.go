@@ -81,16 +81,23 @@ func TestGapOfAReplacedFile(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("NOT RUN: an open file cannot be replaced there")
 	}
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	m.say("stored").Stored()
-	_, err := history.Backup(t.Context(), file, file+".copy")
-	if err := errors.Join(err, os.Rename(file+".copy", file)); err != nil {
-		t.Fatal(err)
-	}
-	m.say("lost").Stored()
-	m.h.Close(t.Context())
-	if head := since(t, file, m.all[0].id); head != "history 0 gap" {
-		t.Errorf("got %q", head)
+	for _, quiet := range []bool{false, true} { // quiet: nobody speaks after the accident
+		file := newFile(t)
+		m := open(t, history.Options{File: file})
+		m.say("stored").Stored()
+		_, err := history.Backup(t.Context(), file, file+".copy")
+		if quiet {
+			m.say("in the old file").Stored()
+		}
+		if err := errors.Join(err, os.Rename(file+".copy", file)); err != nil {
+			t.Fatal(err)
+		}
+		if !quiet {
+			m.say("lost").Stored()
+		}
+		m.h.Close(t.Context())
+		if head := since(t, file, m.all[0].id); head != "history 0 gap" {
+			t.Errorf("quiet %v: got %q", quiet, head)
+		}
 	}
 }

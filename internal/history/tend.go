@@ -1,6 +1,7 @@
 package history
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -56,7 +57,13 @@ func (l *Log) tendMessages() {
 func (l *Log) tendIndex() {
 	_ = l.file.setIndex(l.life, "automerge", 0)
 	_ = l.file.setIndex(l.life, "crisismerge", 256)
-	l.tend(func(bool) { _ = l.file.gently(l.life, merge) })
+	l.tend(func(bool) {
+		if err := l.file.gently(l.life, merge); errors.Is(err, errDamaged) { // no commit may come and find it
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.note(err)
+		}
+	})
 }
 
 // tendLog copies the log of changes into the file. SQLite would never empty it while somebody
