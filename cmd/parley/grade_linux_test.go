@@ -178,6 +178,9 @@ func TestHostileSubmissions(t *testing.T) {
 	hostile := map[string]struct{ script, named string }{
 		"forks":  {"bomb() { bomb | bomb & }; bomb; sleep 1000", "started more than 60 processes and threads"},
 		"memory": {"x=x; while :; do x=$x$x; done", "used more than 200MiB of memory"},
+		"thread": {`exec /usr/bin/python3 -c 'import ctypes, threading, time
+threading.Timer(0.2, lambda: [b"x" * (300 << 20), time.sleep(1000)]).start()
+ctypes.CDLL(None).pthread_exit(0)'`, "used more than 200MiB of memory"},
 		"files":  {"dd if=/dev/zero of=/dev/shm/x bs=1M; exit 1", "filled its disk of 50MiB"},
 		"nosy": {`try() { if "$@" 2>&1; then echo "It could $*"; exit; fi; }
 			try kill -9 -1

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -137,8 +136,12 @@ func (r *run) workers() int {
 	case !r.opts.Programs.Together():
 		return 1
 	}
-	return min(r.opts.Workers, 2*runtime.NumCPU())
+	return min(r.opts.Workers, maxCopies)
 }
+
+// maxCopies is how many copies of a client run at once. They share the limits of a sandbox, so a
+// number that depends on the machine would change grades.
+const maxCopies = 4
 
 // one runs a check and stores its result. It announces the result unless that may still
 // change.

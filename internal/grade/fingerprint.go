@@ -8,6 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"unicode/utf8"
 )
 
 // fingerprint returns a hash of the submission's files, the job, and more. If none of them
@@ -29,6 +31,9 @@ func fingerprint(job *Job, more ...any) (string, error) {
 	err = fs.WalkDir(root.FS(), ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
+		}
+		if name := filepath.Join(filepath.Base(job.Submission), path); !utf8.ValidString(name) { // a judge could not copy it
+			return fmt.Errorf("the name %q is not UTF-8: rename it", name)
 		}
 		info, err := entry.Info()
 		if err != nil {

@@ -287,6 +287,25 @@ func TestCSVHasOnlyText(t *testing.T) {
 	}
 }
 
+// Archives from Windows have such names. The teacher must learn which one to change.
+func TestNamesThatAreNotUTF8(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("NOT RUN: other systems refuse such names")
+	}
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs, "l\x9bsning", "")
+	submit(t, opts.Folder+"/bj\x9brn", "project.toml", runs)
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, student := range class.Students {
+		if got := student.Grades[0].Problem; !strings.Contains(got, `\x9b`) {
+			t.Errorf("%q: %s", student.Name, got)
+		}
+	}
+}
+
 // Build tools leave a daemon, which may keep their output open.
 func TestBuildLeavesAProcess(t *testing.T) {
 	opts, _ := options(t)

@@ -120,7 +120,23 @@ func exactMemory() (sum uint64) {
 // processes returns the folders of all processes except this one.
 func processes() []string {
 	all, _ := filepath.Glob("/proc/[1-9]*")
-	return slices.DeleteFunc(all, func(process string) bool { return process == "/proc/1" })
+	all = slices.DeleteFunc(all, func(process string) bool { return process == "/proc/1" })
+	for i, process := range all {
+		if hasMemory(process) {
+			continue
+		}
+		// After its main thread has ended, only the folders of its other threads show its memory and files.
+		threads, _ := filepath.Glob(process + "/task/*")
+		if at := slices.IndexFunc(threads, hasMemory); at >= 0 {
+			all[i] = threads[at]
+		}
+	}
+	return all
+}
+
+func hasMemory(thread string) bool {
+	sizes, _ := os.ReadFile(thread + "/statm")
+	return len(sizes) > 0 && sizes[0] != '0'
 }
 
 // unmapped returns the memory that no process is charged for: files in memory, buffers of
