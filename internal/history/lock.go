@@ -14,7 +14,7 @@ var ErrInUse = errors.New("another server uses it")
 
 // lock keeps other servers off a file: two would give IDs twice, and by two names of one
 // file they would destroy it. It goes by the file, whatever its name, and ends with the
-// program, however that ends. Commands that only read or erase do not take it.
+// program, however that ends. Commands that only read do not take it.
 //
 // A program opens a file only once: closing another descriptor of it would drop the POSIX
 // locks of SQLite.

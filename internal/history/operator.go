@@ -45,8 +45,6 @@ func Search(ctx context.Context, name, words string, each func(Message) error) e
 // use the file meanwhile: it forgets them before it answers the next history, and its senders
 // hardly wait.
 func Erase(ctx context.Context, name, sender string) (removed int64, err error) {
-	base, _ := realName(name)
-	alone := !hasLog(base)
 	err = changing(name, func(f *file) error {
 		err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
 			erased, err := removeSome(tx, "sender = ?1", "erasures = erasures + 1", sender)
@@ -56,20 +54,34 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 		if err != nil {
 			return err
 		}
-		if err := f.scrub(ctx); err != nil || !alone {
-			return err
-		}
-		// This rewrites all pages: gaps in them can still have what once was there. The file is
-		// locked for as long as that takes.
+		return f.scrub(ctx)
+	})
+	if err != nil {
+		return removed, err
+	}
+	if err := vacuum(ctx, name); err != nil && !errors.Is(err, ErrInUse) {
+		return removed, fmt.Errorf("history file %s: the messages are erased, but gaps in the file may still have pieces of them: %w", name, err)
+	}
+	return removed, nil
+}
+
+// vacuum rewrites all pages, because gaps in them can still have what once was there. Senders would
+// wait for seconds, so no server may use the file meanwhile. If one does, the error is [ErrInUse].
+func vacuum(ctx context.Context, name string) error {
+	lock, err := newLock(name)
+	if err != nil {
+		return err
+	}
+	defer lock.release()
+	return readWrite(name, func(f *file) error {
 		if _, err := f.write.ExecContext(ctx, "VACUUM"); err != nil {
-			return fmt.Errorf("the messages are erased, but gaps in the file may still have pieces of them: %w", err)
+			return err
 		}
 		if err := f.emptyLog(); !isLocked(err) { // else the last program that closes the file does it
 			return err
 		}
 		return nil
 	})
-	return removed, err
 }
 
 // stepLines and mergePages are how much one change does: usually it takes less than 5 ms.

@@ -91,3 +91,16 @@ func TestEraseWaitsForAReader(t *testing.T) {
 		}
 	})
 }
+
+// A log of changes that a killed server or another program has left is no sign of a server.
+func TestEraseRewritesAFileWithoutAServer(t *testing.T) {
+	file := stored(t, strings.Repeat("long ", 3000))
+	must(t, os.WriteFile(file+"-wal", nil, 0o600))
+	before, err := os.Stat(file)
+	must(t, err)
+	_, err = history.Erase(t.Context(), file, "alice")
+	after, _ := os.Stat(file)
+	if err != nil || after.Size() >= before.Size() {
+		t.Errorf("%d bytes, and %d before: %v", after.Size(), before.Size(), err)
+	}
+}
