@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -303,6 +306,41 @@ func TestNamesThatAreNotUTF8(t *testing.T) {
 		if got := student.Grades[0].Problem; !strings.Contains(got, `\x9b`) {
 			t.Errorf("%q: %s", student.Name, got)
 		}
+	}
+}
+
+// Without a sandbox, the checks of a client leave connections on the port of the server. A server
+// without SO_REUSEADDR cannot listen until they are gone.
+func TestServerAfterAClient(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("NOT RUN: connections do not block a port there")
+	}
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	left, err := listener.AcceptTCP()
+	if err = errors.Join(err, listener.Close()); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir()) // the judge changes it
+	job, _ := json.Marshal(grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Server, Port: listener.Addr().(*net.TCPAddr).Port})
+	rest, end := io.Pipe()
+	defer end.Close()
+	var outcome strings.Builder
+	err = grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(job), rest), &outcome, func(context.Context, []string, func([]string) []string) (string, error) {
+		if left.SetLinger(0) == nil && left.Close() == nil { // the first time
+			return "", errors.New("address already in use")
+		}
+		return "", nil
+	})
+	if err != nil || outcome.String() != "{}\n" {
+		t.Errorf("%s, %v", &outcome, err)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -98,17 +99,38 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	if err != nil {
 		return Outcome{Problem: err.Error()}
 	}
-	if printed, err := check(ctx, args, box.wrap); err != nil {
+	blocked := j.isBlocked(ctx)
+	printed, err := check(ctx, args, box.wrap)
+	if err != nil && blocked {
+		for until := time.Now().Add(blockTime); j.isBlocked(ctx) && time.Now().Before(until); {
+			time.Sleep(100 * time.Millisecond)
+		}
+		printed, err = check(ctx, args, box.wrap)
+	}
+	if err != nil {
 		return Outcome{Problem: reason(err.Error()), Printed: printed}
 	}
 	return Outcome{}
+}
+
+// blockTime is how long the system keeps closed connections, and a little more.
+const blockTime = 65 * time.Second
+
+// isBlocked reports whether connections of an earlier job may keep a server from listening. Most
+// servers do not mind, so only those that fail wait. Each sandbox has its own ports.
+func (j *Job) isBlocked(ctx context.Context) bool {
+	return isServer(j.Part) && drive.NeedsReuse(ctx, j.address())
+}
+
+func (j *Job) address() netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(j.Port))
 }
 
 // arguments returns the command line that checks the program.
 func (j *Job) arguments(box *box) ([]string, error) {
 	args := []string{"check", string(j.Part)}
 	if isServer(j.Part) || !strings.Contains(j.Program.Run, "{port}") {
-		args = append(args, "127.0.0.1:"+strconv.Itoa(j.Port))
+		args = append(args, j.address().String())
 	}
 	args = append(args, "--json", filepath.Join(j.Work, reportFile), "--html", filepath.Join(j.Work, pageFile), "--limit", j.Limits.Time.String())
 	if j.Step != 0 {

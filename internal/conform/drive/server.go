@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"parley/internal/conform"
@@ -74,6 +76,18 @@ func (s *Server) awaitPort(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// NeedsReuse reports whether only a program with SO_REUSEADDR can listen at an address. That is so
+// for a minute after a server with this option, such as the checker, has closed connections there.
+func NeedsReuse(ctx context.Context, address netip.AddrPort) bool {
+	// Go's listeners always have the option, and its dialers never.
+	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(address)}
+	if _, err := dialer.DialContext(ctx, "tcp", netip.AddrPortFrom(address.Addr(), 0).String()); !errors.Is(err, syscall.EADDRINUSE) {
+		return false
+	}
+	l, err := listen(ctx, address.String())
+	return err == nil && l.Close() == nil
 }
 
 // Output returns the last lines that the program has printed, and how it has ended.
