@@ -21,8 +21,12 @@ const longestInserted = 2000
 const labelStart = utf8.RuneError
 
 func paint(line []rune, _ int) []rune {
-	return []rune(strings.ReplaceAll(string(line), string(labelStart), "["))
+	return []rune(painted.Replace(string(line)))
 }
+
+// painted also keeps emoji apart. A terminal may join several into one, but readline counts the width
+// of each, and would erase a row too many.
+var painted = strings.NewReplacer(string(labelStart), "[", "\u200d", "\u200c")
 
 // pastes are the texts for which the editor's current line has only a label.
 type pastes struct {

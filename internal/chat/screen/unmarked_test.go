@@ -14,6 +14,7 @@ func TestUnmarked(t *testing.T) {
 	special := map[rune]tea.KeyPressMsg{
 		'\r': enterKey, '\n': lineBreak, '\t': {Code: tea.KeyTab}, '<': {Code: tea.KeyLeft},
 		'(': {Code: '(', Mod: tea.ModAlt}, '\f': {Code: 'l', Mod: tea.ModCtrl},
+		'U': {Code: 'u', Mod: tea.ModCtrl}, 'W': {Code: 'w', Mod: tea.ModCtrl},
 	}
 	for keys, want := range map[string]struct {
 		input string
@@ -23,6 +24,9 @@ func TestUnmarked(t *testing.T) {
 		"a\r\n,":                  {"", true},
 		"a\r(B\r,":                {"a\rB\r", false},
 		"a\r\fb\r,":               {"a\rb\r", false},
+		"/msg c\rx yUd":           {"/msg c\rd", false},
+		"/msg c\rxWd":             {"/msg c\rd", false},
+		"a\rb\r,,,,,,UU":          {"", false},
 		"a\r<b":                   {"b", true},
 		"/quit\r\rb\t/quit\r,":    {"/quit\r\rb\t/quit\r", false},
 		"a\rb,,,,\r/quit\r,":      {"a\rb\r/quit\r", false},
