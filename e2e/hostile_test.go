@@ -178,7 +178,7 @@ func TestLongTexts(t *testing.T) {
 }
 
 // TestShowAll expands a long message. It stays in its position when others arrive, and when
-// its element changes.
+// its classes change. The browser must not lay it out again, because each reconnect changes them.
 func TestShowAll(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	c := s.dial()
@@ -200,8 +200,9 @@ func TestShowAll(t *testing.T) {
 		tb.waitText(line[len("msg "):])
 		tb.do(twoFrames)
 	}
-	tb.logIn("alice") // it gets a new element, because it contains our name
-	tb.wait(`document.querySelector("#log .mention")`)
+	tb.run(`window.expanded = document.querySelectorAll("#log .text")[20].parentElement`)
+	tb.logIn("alice")
+	tb.wait(`document.querySelector("#log .mention") === expanded`)
 	tb.do(twoFrames)
 	if is := get[int](tb, top); is != was || get[bool](tb, `document.querySelector("#latest").hidden`) {
 		t.Errorf("the message moved from %[2]d to %[1]d", is, was)

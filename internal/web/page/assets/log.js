@@ -225,7 +225,8 @@ export class LogView {
       // A search for our name in all texts would take too long for one frame.
       const mentioned = renamed ? undefined : known?.classes.endsWith("mention");
       const classes = messageClasses(m, before, c.firstNew === m, me, mentioned);
-      if (known?.classes !== classes) known = { element: this.#message(c, m, classes, texts.get(m)), classes };
+      known ??= { element: el("div", "", texts.get(m) ?? ""), classes: "" };
+      if (known.classes !== classes) known = { element: this.#fill(known.element, c, m, classes), classes };
       this.#update(known.element, m);
       drawn.set(m, known);
       before = m;
@@ -235,7 +236,7 @@ export class LogView {
   }
 
   /**
-   * Updates what can change without a new element.
+   * Updates what can change although the classes stay.
    * @param {HTMLElement} e
    * @param {Message} m
    */
@@ -248,25 +249,28 @@ export class LogView {
   }
 
   /**
+   * Gives a message's element its classes, and all that they need around its text. The text itself
+   * stays: if it moved, the browser would lay it out again.
+   * @param {HTMLElement} e
    * @param {Conversation} c
    * @param {Message} m
    * @param {string} classes
-   * @param {HTMLElement} [text] if the message is not drawn yet
    */
-  #message(c, m, classes, text) {
-    const e = el("div", `message ${classes}`);
+  #fill(e, c, m, classes) {
+    e.className = `message ${classes}`;
     const has = new Set(classes.split(" "));
-    if (has.has("day")) e.append(el("div", "rule day", el("span")));
-    if (has.has("gap")) e.append(el("div", "rule gap", el("span", "", "Some messages before this one are missing")));
-    if (has.has("new")) e.append(el("div", "rule new", el("span", "", "New since you left")));
+    const parts = [];
+    if (has.has("day")) parts.push(el("div", "rule day", el("span")));
+    if (has.has("gap")) parts.push(el("div", "rule gap", el("span", "", "Some messages before this one are missing")));
+    if (has.has("new")) parts.push(el("div", "rule new", el("span", "", "New since you left")));
     const time = el("time", "", clock(m.time));
     time.dateTime = m.time.toISOString();
     time.title = fullTime(m.time);
-    if (has.has("head")) e.append(face(m.from), sender(m.from, has.has("mine") ? el("span", "you", "you") : "", time));
-    else e.append(time, el("span", "hidden", `${m.from}: `));
-    // A text never changes, and the user may have pressed "Show all" in the old element.
-    e.append(text ?? this.#drawn.get(m)?.element.querySelector(".text") ?? "");
-    if (has.has("refused")) e.append(this.#refusal(c, m));
+    if (has.has("head")) parts.push(face(m.from), sender(m.from, has.has("mine") ? el("span", "you", "you") : "", time));
+    else parts.push(time, el("span", "hidden", `${m.from}: `));
+    parts.push(/** @type {HTMLElement} */ (e.querySelector(".text")));
+    if (has.has("refused")) parts.push(this.#refusal(c, m));
+    arrange(e, parts);
     return e;
   }
 
@@ -351,7 +355,7 @@ export class LogView {
 }
 
 /**
- * Returns the classes of a message's element. If they change, the message gets a new element.
+ * Returns the classes of a message's element.
  * @param {Message} m
  * @param {Message | null} before
  * @param {boolean} firstNew
