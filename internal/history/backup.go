@@ -60,7 +60,13 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 		owner = filepath.Dir(l.name)
 	}
 	messages, err = replace(ctx, l.name, from, func(draft *os.File) error {
-		err := readWrite(draft.Name(), func(f *file) error { return f.change(lostUpTo, now.UnixMicro()) })
+		err := readWrite(draft.Name(), func(f *file) error {
+			var newest int64
+			if err := f.read.QueryRow("SELECT coalesce(max(newest), 0) FROM state").Scan(&newest); err != nil {
+				return err
+			}
+			return f.change(lostUpTo, beyond(newest, now))
+		})
 		// Not by name: the folder's owner could make root change any file, through a link.
 		return errors.Join(err, draft.Chmod(l.held.Mode()), ownLike(draft, owner))
 	})

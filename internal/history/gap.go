@@ -18,8 +18,18 @@ const markTime = time.Second
 func (l *Log) loadGap() {
 	_, err := os.Lstat(l.lock.name + gapMark)
 	if l.marked = err == nil; l.marked {
+		l.given = beyond(l.given, l.now())
 		l.unkept, l.memory.lost = l.given, max(l.memory.lost, l.given)
 	}
+}
+
+// beyond returns an ID above all that a server may have given after newest. Usually the clock
+// tells that, but a file keeps the IDs of a clock that was once ahead.
+func beyond(newest int64, now time.Time) int64 {
+	if newest > now.Add(MaxAhead).UnixMicro() {
+		return newest + 1<<32
+	}
+	return max(newest, now.UnixMicro())
 }
 
 // markGap creates or removes the mark. If that fails, the next call tries again.

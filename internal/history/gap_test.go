@@ -101,3 +101,26 @@ func TestGapOfAReplacedFile(t *testing.T) {
 		}
 	}
 }
+
+// If a file has IDs from the future, the clock does not show which ones were given and lost.
+//
+// Rules
+func TestGapOfAFileFromTheFuture(t *testing.T) {
+	for _, marked := range []bool{false, true} {
+		file := newFile(t)
+		h, err := history.Open(history.Options{File: file, Now: func() time.Time { return noon.AddDate(14, 0, 0) }})
+		must(t, err)
+		stored, saved := h.Store([]byte("msg bob stored\n"), 1)
+		saved.Stored()
+		h.Close(t.Context())
+		if marked {
+			err = os.WriteFile(file+"-gap", nil, 0o600)
+		} else if _, err = history.Backup(t.Context(), file, file+".copy"); err == nil {
+			_, err = history.Restore(t.Context(), file, file+".copy", noon)
+		}
+		must(t, err)
+		if head := since(t, file, stored.ID); head != "history 0 gap" {
+			t.Errorf("marked %v: got %q", marked, head)
+		}
+	}
+}
