@@ -65,7 +65,7 @@ func TestMuchAtOnce(t *testing.T) {
 	do, most := newLoop(), 0
 	busy, err := cluster.Open(t.Context(), cluster.Options{
 		URLs: nats.ClientURL(), Name: "test", Node: "busy", Do: do,
-		DoInTurn: func(f func() int) { do(func() { most = max(most, f()) }) },
+		DoInTurn: func(_ string, f func() int) { do(func() { most = max(most, f()) }) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/semaphore"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 	// duplicates is how long NATS remembers the ID of a block, so that a second
 	// attempt does not make a second message.
 	duplicates = time.Minute
-	// baseField is the stream's metadata field with its first ID.
+	// baseField is a stream's metadata field with the first ID at the time of its creation.
 	baseField = "parley-first-id"
 	// heartbeat is how often NATS reports that it has nothing new. After two missing
 	// ones the consumer has ended.
@@ -37,6 +38,9 @@ const (
 	unused = 10 * time.Second
 	// gathered is how many entries may wait for the loop at most.
 	gathered = 512
+	// serveBytes bounds the memory of the requests that are handled at once. requestCost is that of
+	// a goroutine.
+	serveBytes, requestCost = 16 << 20, 4 << 10
 )
 
 var errNoJetStream = errors.New("it has no JetStream: start nats-server with -js")
@@ -47,7 +51,9 @@ type remote struct {
 	conn    *nats.Conn
 	js      jetstream.JetStream
 	streams [2]jetstream.Stream // by Log
+	bases   [2]string           // their baseField, if known: it tells them from later streams of the same names
 	broken  atomic.Bool         // the library has lost its connection
+	serving *semaphore.Weighted // see serveBytes
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -97,10 +103,11 @@ func dial(ctx context.Context, opts *Options, firstID int64) (_ NATS, err error)
 	if err := n.check(); err != nil {
 		return nil, err
 	}
-	for log, config := range []jetstream.StreamConfig{Names: namesConfig(opts), Messages: messagesConfig(opts, firstID)} {
+	for log, config := range []jetstream.StreamConfig{Names: namesConfig(opts, firstID), Messages: messagesConfig(opts, firstID)} {
 		if n.streams[log], err = n.stream(ctx, config); err != nil {
 			return nil, fmt.Errorf("the stream %s: %w", config.Name, err)
 		}
+		n.bases[log] = n.streams[log].CachedInfo().Config.Metadata[baseField]
 	}
 	return n, nil
 }
@@ -108,6 +115,7 @@ func dial(ctx context.Context, opts *Options, firstID int64) (_ NATS, err error)
 // connect dials NATS. The library reconnects when the connection is lost, but does not
 // repeat requests.
 func (n *remote) connect(ctx context.Context) (err error) {
+	n.serving = semaphore.NewWeighted(n.serveLimit())
 	reported, broke := "", n.beginConnection() // of the library's goroutine for these handlers
 	opts := []nats.Option{
 		nats.Name("parley node " + n.opts.Node),
@@ -174,12 +182,13 @@ func (n *remote) check() error {
 }
 
 // namesConfig is that of a key-value bucket.
-func namesConfig(o *Options) jetstream.StreamConfig {
+func namesConfig(o *Options, firstID int64) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name: o.stream(Names), Description: "who is present in the parley cluster " + o.Name,
 		Subjects: []string{o.subject(Names, ">")}, Replicas: o.Replicas,
 		MaxMsgs: -1, MaxBytes: -1, MaxMsgsPerSubject: 1, Discard: jetstream.DiscardNew, DenyDelete: true, AllowRollup: true,
 		AllowMsgTTL: true, SubjectDeleteMarkerTTL: tombstone,
+		Metadata: map[string]string{baseField: strconv.FormatInt(firstID, 10)},
 	}
 }
 
@@ -247,7 +256,15 @@ func mayPass(err error) bool {
 
 func (n *remote) Connected() bool { return !n.broken.Load() }
 func (n *remote) Server() string  { return forPeople(n.conn.ConnectedUrl()) }
-func (n *remote) Close()          { n.conn.Close() }
+
+// Close waits for the requests that are being handled.
+func (n *remote) Close() {
+	n.conn.Close()
+	_ = n.serving.Acquire(context.Background(), n.serveLimit())
+	n.serving.Release(n.serveLimit())
+}
+
+func (n *remote) serveLimit() int64 { return int64(min(n.opts.underway(), serveBytes)) }
 
 func (n *remote) Extent(ctx context.Context) (Extent, error) {
 	info, err := n.streams[Messages].Info(ctx)
@@ -299,7 +316,7 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 	if err != nil {
 		return nil, err
 	}
-	if info.State.LastSeq+1 < sequence {
+	if base := n.bases[from]; info.State.LastSeq+1 < sequence || base != "" && base != info.Config.Metadata[baseField] {
 		return nil, ErrLost
 	}
 	config := jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: sequence}
@@ -433,9 +450,17 @@ func (n *remote) Request(ctx context.Context, node, question string) (string, er
 
 func (n *remote) Serve(node string, answer func(question string) string) error {
 	requests, err := n.conn.Subscribe(n.opts.node(node), func(m *nats.Msg) {
-		if a := answer(string(m.Data)); a != "" {
-			_ = m.Respond([]byte(a)) // if the asker has left, nobody needs it
-		}
+		cost := min(int64(copies*len(m.Data)+requestCost), n.serveLimit())
+		_ = n.serving.Acquire(context.Background(), cost) // only a context makes it fail
+		go func() {                                       // an answer waits for a round of the loop, and others must not wait behind it
+			defer n.serving.Release(cost)
+			if n.conn.IsClosed() {
+				return
+			}
+			if a := answer(string(m.Data)); a != "" {
+				_ = m.Respond([]byte(a)) // if the asker has left, nobody needs it
+			}
+		}()
 	})
 	if err != nil {
 		return err

@@ -158,3 +158,6 @@ func (f *fence) Pass(do func() error) error { return f.pass(do) }
 func (p *pace) Pause(now time.Time, newest Entry, fetched, bytes int) time.Duration {
 	return p.pause(now, newest, fetched, bytes)
 }
+
+// AnswerTime is how long the sender of a private message waits.
+const AnswerTime = answerTime

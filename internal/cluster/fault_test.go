@@ -298,9 +298,7 @@ func TestForeignWordsInTheStream(t *testing.T) {
 	}
 	one.SendPrivate(letter("privmsg bob fine\n"))
 	a.hears("privmsg bob fine")
-	if got := one.Stats.Invalid.Load(); got != 16 {
-		t.Errorf("%d were refused", got)
-	}
+	eventually(t, "all are refused", func() bool { return one.Stats.Invalid.Load() == 16 })
 }
 
 // history is the answer to history, as a session gets it.

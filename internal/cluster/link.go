@@ -189,7 +189,7 @@ const atOnce = 64 << 10
 // applyAll applies an entry and those that wait behind it, so that messages travel in the same
 // writes. It returns the last of them, and the sum of what apply has returned.
 func (l *link) applyAll(e Entry, behind <-chan Entry, apply func(Entry) int) (_ Entry, backlog int) {
-	l.room.opts.DoInTurn(func() (size int) {
+	l.room.opts.DoInTurn("", func() (size int) {
 		backlog += apply(e)
 		for size = len(e.Value); len(behind) > 0 && size < atOnce; size += len(e.Value) {
 			e = <-behind

@@ -47,7 +47,7 @@ func openJammed(t *testing.T, memory int) (one, two *cluster.Room, j *jam) {
 		return j, err
 	}
 	opts.Do = newLoop()
-	opts.DoInTurn = func(f func() int) {
+	opts.DoInTurn = func(_ string, f func() int) {
 		opts.Do(func() { j.turn.Store(max(j.turn.Load(), int64(f()))) })
 	}
 	return open(t, nats, opts), open(t, nats, cluster.Options{Node: "two"}), j
@@ -198,4 +198,21 @@ func TestShortPrivateMessagesPass(t *testing.T) {
 	})
 	jam.open()
 	replies.Wait()
+}
+
+// Short ones have a limit too, or thousands of them would break a slow link.
+func TestShortPrivateMessagesWait(t *testing.T) {
+	one, two, jam := openJammed(t, 1<<30)
+	bob, first, second := join(t, two), join(t, one), join(t, one)
+	usersOf(one) // now it knows bob
+	reply := make(chan error, 2)
+	one.Do(func() {
+		long := "privmsg a " + strings.Repeat("x", 5<<18) + "\n"
+		one.Whisper(first.in, bob.name, hub.NewBlock([]byte(long), 1), func(error) {})
+		one.Whisper(second.in, bob.name, hub.NewBlock([]byte("privmsg b hi\n"), 1), func(err error) { reply <- err })
+		one.Drop(second.in)
+	})
+	if jam.open(); <-reply == nil {
+		t.Error("it has not waited")
+	}
 }

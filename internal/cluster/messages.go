@@ -130,7 +130,7 @@ func (r *Room) publishPending() {
 		left, r.queue = append(left, r.queue...), nil
 	})
 	for _, own := range left {
-		r.opts.DoInTurn(func() (size int) {
+		r.opts.DoInTurn("", func() (size int) {
 			if delete(r.queued, own.from); own.Block == nil {
 				own.reply(0)
 				return 0

@@ -52,7 +52,7 @@ type NATS interface {
 	// Follow sends the entries of a log from a sequence on, each once and in order. It
 	// closes the channel when ctx ends or the connection breaks. For sequence 0 it
 	// begins with the newest entry of each key. The error is [ErrLost] if the log ends
-	// before the sequence.
+	// before the sequence, or has been replaced.
 	Follow(ctx context.Context, from Log, sequence uint64) (<-chan Entry, error)
 	// Read returns up to n entries of the log of messages from a sequence on; fewer if they are long.
 	Read(ctx context.Context, from uint64, n int) ([]Entry, error)
@@ -62,7 +62,7 @@ type NATS interface {
 	// Request asks the node at an address. The error is [ErrNobody] if there is none.
 	Request(ctx context.Context, address, question string) (answer string, err error)
 	// Serve answers requests to an address until the connection is closed. An empty answer is
-	// not sent.
+	// not sent. Several calls of answer may run at once.
 	Serve(address string, answer func(question string) string) error
 
 	// Connected reports whether a NATS server can be reached at present.

@@ -54,8 +54,8 @@ type Options struct {
 	// loop does not call it. It must be given.
 	Do func(func())
 	// DoInTurn is Do for messages to members. It may wait until members have the earlier ones.
-	// The function returns the size of the messages in bytes. Default: Do.
-	DoInTurn func(func() (size int))
+	// to is their recipient, or "" for all. f returns their size in bytes. Default: Do.
+	DoInTurn func(to string, f func() (size int))
 	// Dial connects to NATS. ctx is the life of the connection. If it has to create the
 	// log of messages, firstID is the first ID there. Default: over the network.
 	Dial func(ctx context.Context, firstID int64) (NATS, error)
@@ -82,7 +82,7 @@ func (o Options) orDefaults() Options {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.DoInTurn == nil {
-		o.DoInTurn = func(f func() int) { o.Do(func() { f() }) }
+		o.DoInTurn = func(_ string, f func() int) { o.Do(func() { f() }) }
 	}
 	if o.Dial == nil {
 		o.Dial = func(ctx context.Context, firstID int64) (NATS, error) { return dial(ctx, &o, firstID) }

@@ -21,14 +21,15 @@ const (
 	// copies is the memory of a private message on its way, as a multiple of its size. It is there
 	// as a block, as a string and as JSON, which may be twice as long.
 	copies = 4
-	// shortWhisper is the size below which a private message needs only memory, and no room on the
-	// link. Long messages to a silent node can hold that room for seconds.
+	// shortWhisper is the size below which a private message may use a quarter more room on the
+	// link. Long messages to a silent node can hold their room for seconds.
 	shortWhisper = 1 << 10
 )
 
 // privateMessage is one on its way to another node.
 type privateMessage struct {
 	To   string
+	Conn uint64 // that had the name: a later holder must not get the message. Older versions send 0.
 	Line string // with its LF
 	// The recipient's node first delivers public messages up to Delivered, because the
 	// sender may have sent some of them (P-80). It also applies names up to Named,
@@ -46,7 +47,7 @@ func (r *Room) Whisper(from *hub.Member, name string, b *hub.Block, reply func(e
 		r.whisper(name, b, false, reply)
 		return
 	}
-	if len(b.Wire()) < shortWhisper && r.whispering < r.opts.underway() {
+	if len(b.Wire()) < shortWhisper && r.whispering < min(r.opts.underway(), r.opts.sending(copies)*5/4) {
 		r.whisperNow(name, b, reply)
 		return
 	}
@@ -107,7 +108,7 @@ func (r *Room) whisper(name string, b *hub.Block, settled bool, reply func(error
 	case !known:
 		l.after(settle, again)
 	default:
-		sent := privateMessage{name, string(b.Wire()), r.delivered.now(), at.sequence}
+		sent := privateMessage{name, at.Conn, string(b.Wire()), r.delivered.now(), at.sequence}
 		l.running.Go(func() {
 			delivered, err := l.send(at.identity, sent)
 			if !settled && errors.Is(err, ErrNobody) { // the recipient may have moved to another node
@@ -157,7 +158,7 @@ const nobody = "nobody"
 
 // receive delivers a private message from another node to one of our members.
 func (l *link) receive(question string) (answer string) {
-	r := l.room
+	r, began := l.room, time.Now()
 	var got privateMessage
 	if json.Unmarshal([]byte(question), &got) != nil || !isMessage([]byte(got.Line), proto.PrivateMessage) {
 		r.Stats.Invalid.Add(1)
@@ -166,11 +167,15 @@ func (l *link) receive(question string) (answer string) {
 	if !l.reached(&r.delivered, got.Delivered, catchUpTime) || !l.reached(&l.applied, got.Named, catchUpTime) {
 		return "" // the sender gets an error
 	}
-	r.opts.DoInTurn(func() (size int) {
+	r.opts.DoInTurn(got.To, func() (size int) {
+		if time.Since(began) > answerTime { // the sender has got an error, and later messages must not wait
+			return 0
+		}
 		b := hub.NewBlock([]byte(got.Line), 1)
 		b.Place(r.history.Time())
 		answer = b.Stamp(0).Time
-		if r.hub.Whisper(got.To, b) != nil {
+		at, _ := l.presence.find(got.To)
+		if inherited := at != nil && got.Conn != 0 && at.Conn != got.Conn; inherited || r.hub.Whisper(got.To, b) != nil {
 			answer = nobody
 		}
 		return len(got.Line)

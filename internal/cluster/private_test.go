@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"parley/internal/cluster"
@@ -29,5 +31,95 @@ func TestForgedTimeOfDelivery(t *testing.T) {
 	err := join(t, one).whispers(join(t, open(t, nats, opts)).name, "psst")
 	if n := one.Stats.Invalid.Load(); !errors.Is(err, hub.ErrNoRecipient) || n != 1 {
 		t.Errorf("got %v, and %d invalid messages", err, n)
+	}
+}
+
+// late holds requests of other nodes until its gate opens.
+type late struct {
+	cluster.NATS
+	gate              context.Context //nolint:containedctx // it ends with the test at the latest
+	arrived, answered atomic.Int32
+}
+
+func (l *late) Serve(node string, answer func(string) string) error {
+	return l.NATS.Serve(node, func(question string) string {
+		l.arrived.Add(1)
+		defer l.answered.Add(1)
+		<-l.gate.Done()
+		return answer(question)
+	})
+}
+
+// openLate opens two nodes. The second one handles private messages only after proceed.
+func openLate(t *testing.T) (one, two *cluster.Room, l *late, proceed func()) {
+	t.Helper()
+	nats, l := startNATS(t, t.TempDir(), 0), new(late)
+	l.gate, proceed = context.WithCancel(t.Context())
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Log: slog.New(slog.DiscardHandler)}
+	one = open(t, nats, opts)
+	opts.Dial = func(ctx context.Context, firstID int64) (_ cluster.NATS, err error) {
+		l.NATS, err = cluster.Dial(ctx, &opts, firstID)
+		return l, err
+	}
+	return one, open(t, nats, opts), l, proceed
+}
+
+// A round of a busy loop takes milliseconds. One private message in each would be too few.
+func TestPrivateMessagesWaitTogether(t *testing.T) {
+	const senders = 5
+	one, two, late, proceed := openLate(t)
+	bob := join(t, two)
+	var all sync.WaitGroup
+	for range senders {
+		sender := join(t, one)
+		all.Go(func() { _ = sender.whispers(bob.name, "psst") }) // a busy machine may be too late
+	}
+	eventually(t, "all wait for the loop", func() bool { return late.arrived.Load() == senders })
+	proceed()
+	all.Wait()
+}
+
+// A late message must not reach somebody who has taken the name meanwhile.
+//
+// Rules: P-51
+func TestPrivateMessageIsNotInherited(t *testing.T) {
+	one, two, late, proceed := openLate(t)
+	alice, bob, heir := join(t, one), join(t, two), join(t, two)
+	if err := errors.Join(alice.login("alice"), bob.login("bob")); err != nil {
+		t.Fatal(err)
+	}
+	if alice.whispers("bob", "secret") == nil {
+		t.Fatal("acknowledged before its delivery")
+	}
+	bob.leave()
+	if err := heir.login("bob"); err != nil {
+		t.Fatal(err)
+	}
+	proceed()
+	eventually(t, "the message is handled", func() bool { return late.answered.Load() == 1 })
+	alice.says("fence")
+	heir.hears("msg alice fence")
+}
+
+// Private messages take turns only with those to the same recipient. One that has waited longer than
+// its sender takes no turn away from later ones.
+func TestPrivateMessageExpires(t *testing.T) {
+	nats, loop, size := startNATS(t, t.TempDir(), 0), newLoop(), make(chan int, 1)
+	one := open(t, nats, cluster.Options{})
+	two := open(t, nats, cluster.Options{Do: loop, DoInTurn: func(to string, f func() int) {
+		if to != "bob" {
+			loop(func() { f() })
+			return
+		}
+		late, cancel := context.WithTimeout(t.Context(), cluster.AnswerTime)
+		defer cancel()
+		<-late.Done()
+		loop(func() { size <- f() })
+	}})
+	if err := join(t, two).login("bob"); err != nil {
+		t.Fatal(err)
+	}
+	if err := join(t, one).whispers("bob", "psst"); err == nil || <-size > 0 {
+		t.Errorf("it was delivered: %v", err)
 	}
 }

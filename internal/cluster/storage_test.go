@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 	"sync/atomic"
@@ -158,5 +159,30 @@ func TestStreamFromTheFuture(t *testing.T) {
 	a.says("second")
 	if page := history(t, r, proto.Page{N: 2}); strings.Count(page, " 2040-") != 1 {
 		t.Errorf("got %q", page)
+	}
+}
+
+// A stream that another node has created anew may already be as long as the lost one.
+//
+// Rules: P-21, X-2
+func TestReplacedStreamsAreNotFollowed(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	port := portOf(nats)
+	opts := &cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Log: slog.New(slog.DiscardHandler)}
+	old, err := cluster.Dial(t.Context(), opts, 1000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer old.Close()
+	nats.Shutdown()
+	nats.WaitForShutdown()
+	open(t, startNATS(t, t.TempDir(), port), cluster.Options{})
+	for _, log := range []cluster.Log{cluster.Names, cluster.Messages} {
+		eventually(t, "the log is lost", func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_, err := old.Follow(ctx, log, 1)
+			return errors.Is(err, cluster.ErrLost)
+		})
 	}
 }

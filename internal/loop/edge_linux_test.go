@@ -99,7 +99,7 @@ func TestMuchFromElsewhere(t *testing.T) {
 	reader := h.dial(t)
 	line := "msg amy " + strings.Repeat("x", 16<<10) + "\n" // four of them fill a sweep
 	for range 6 {
-		h.loop.DoInTurn(func() (size int) {
+		h.loop.DoInTurn("", func() (size int) {
 			for ; size < 64_000; size += len(line) {
 				h.hub.Publish(nil, hub.NewBlock([]byte(line), 1))
 			}

@@ -99,8 +99,9 @@ type Loop struct {
 	spoke  []*Conn // were read from in this round
 	turns  int     // how often a connection was read from
 	heard  int     // weight of the lines that took effect in this sweep
-	// brought is the size of the messages that did not come from a connection in this sweep.
-	brought int
+	// brought is the size of the messages that did not come from a connection in this sweep, by
+	// their recipient.
+	brought map[string]int
 	dirty   []*Conn             // have output or a new state since the sweep began
 	sweep   []*Conn             // were dirty when the sweep began
 	swept   int                 // how many of sweep are done
@@ -118,7 +119,10 @@ func New(silence time.Duration) (*Loop, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Loop{poller: p, silence: silence, done: make(chan struct{}), now: time.Now(), behind: make(map[*guest]struct{})}, nil
+	return &Loop{
+		poller: p, silence: silence, done: make(chan struct{}), now: time.Now(),
+		behind: make(map[*guest]struct{}), brought: make(map[string]int),
+	}, nil
 }
 
 // Now returns the time of this round. Only the loop's goroutine may call it.
@@ -155,12 +159,13 @@ func (l *Loop) Do(f func()) {
 }
 
 // DoInTurn is [Loop.Do] for messages that do not come from a connection. Like those of clients,
-// they wait until every outbox is written, if there were many. f returns their size in bytes.
-func (l *Loop) DoInTurn(f func() (size int)) {
+// they wait until every outbox is written, if there were many. f returns their size in bytes. to is
+// their recipient, or "" for all: messages wait only for those that fill the same outboxes.
+func (l *Loop) DoInTurn(to string, f func() (size int)) {
 	for waits := true; waits; {
 		l.Do(func() {
-			if waits = l.brought >= sweepSize && !l.stopped; !waits {
-				l.brought += f()
+			if waits = l.brought[to] >= sweepSize && !l.stopped; !waits {
+				l.brought[to] += f()
 			}
 		})
 	}
@@ -291,7 +296,8 @@ func (l *Loop) write() {
 			}
 		}
 		if l.swept = 0; !l.lags() {
-			l.heard, l.brought = 0, 0
+			l.heard = 0
+			clear(l.brought)
 		}
 	}
 	for range min(sweepStep, len(l.sweep)-l.swept) {
