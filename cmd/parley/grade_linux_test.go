@@ -181,7 +181,7 @@ func TestHostileSubmissions(t *testing.T) {
 		"thread": {`exec /usr/bin/python3 -c 'import ctypes, threading, time
 threading.Timer(0.2, lambda: [b"x" * (300 << 20), time.sleep(1000)]).start()
 ctypes.CDLL(None).pthread_exit(0)'`, "used more than 200MiB of memory"},
-		"files":  {"dd if=/dev/zero of=/dev/shm/x bs=1M; exit 1", "filled its disk of 50MiB"},
+		"files": {"dd if=/dev/zero of=/dev/shm/x bs=1M; exit 1", "filled its disk of 50MiB"},
 		"nosy": {`try() { if "$@" 2>&1; then echo "It could $*"; exit; fi; }
 			try kill -9 -1
 			try ls ` + class + `/right
@@ -192,6 +192,7 @@ ctypes.CDLL(None).pthread_exit(0)'`, "used more than 200MiB of memory"},
 			try touch /usr/x
 			try touch /dev/x
 			try unshare --user true
+			try grep -vx 0 /proc/sys/net/ipv4/tcp_max_tw_buckets
 			try timeout 5 bash -c "exec 3<>/dev/tcp/` + strings.Replace(outside.Addr().String(), ":", "/", 1) + `"
 			exit 42`, "exit status 42"},
 	}

@@ -162,7 +162,7 @@ func TestStreamFromTheFuture(t *testing.T) {
 	}
 }
 
-// A stream that another node has created anew may already be as long as the lost one.
+// A stream that another node has created again may already be as long as the lost one.
 //
 // Rules: P-21, X-2
 func TestReplacedStreamsAreNotFollowed(t *testing.T) {

@@ -70,6 +70,7 @@ func (b *box) seal(disk string, size uint64) error {
 	unix.Umask(usualMask)
 	// Else a server without SO_REUSEADDR waits a minute after each crash.
 	_ = os.WriteFile("/proc/sys/net/ipv4/tcp_max_tw_buckets", []byte("0"), 0) // the sandbox is safe without it
+
 	const inodes = 100_000 // each needs memory, too
 	for _, step := range []struct {
 		what string
