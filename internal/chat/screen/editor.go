@@ -44,7 +44,7 @@ func (e *editor) press(key tea.KeyPressMsg) {
 		_, rest, _ := strings.Cut(strings.TrimLeft(e.right, " "), " ")
 		e.move(len(e.text()) - len(rest))
 	case "home", "ctrl+a":
-		e.move(e.lineStart())
+		e.move(0)
 	case "end", "ctrl+e":
 		e.move(len(e.text()))
 	case "backspace", "shift+backspace", "ctrl+h":
@@ -54,7 +54,7 @@ func (e *editor) press(key tea.KeyPressMsg) {
 	case "ctrl+w", "alt+backspace", "ctrl+backspace":
 		e.left = e.left[:e.wordStart()]
 	case "ctrl+u":
-		e.left = e.left[:e.lineStart()]
+		e.left = ""
 	case "ctrl+k":
 		e.right = ""
 	default:
@@ -62,20 +62,20 @@ func (e *editor) press(key tea.KeyPressMsg) {
 	}
 }
 
+// pressInLine applies a key as if the input began with the cursor's line.
+func (e *editor) pressInLine(key tea.KeyPressMsg) {
+	earlier := e.left[:strings.LastIndex(e.left, "\r")+1]
+	e.left = e.left[len(earlier):]
+	e.press(key)
+	e.left = earlier + e.left
+}
+
 func (e *editor) move(to int) {
 	text := e.text()
 	e.left, e.right = text[:to], text[to:]
 }
 
-func (e *editor) wordStart() int {
-	return strings.LastIndexAny(strings.TrimRight(e.left, " \r"), " \r") + 1
-}
-
-// lineStart returns where the cursor's line begins, or the line before if the cursor is there. A
-// user who has typed ahead must not erase the recipient of an earlier line with a typo.
-func (e *editor) lineStart() int {
-	return strings.LastIndex(strings.TrimSuffix(e.left, "\r"), "\r") + 1
-}
+func (e *editor) wordStart() int { return strings.LastIndex(strings.TrimRight(e.left, " "), " ") + 1 }
 
 // complete replaces the word before the cursor with the next one that find offers.
 func (e *editor) complete(find func(line string) (start int, words []string)) {

@@ -98,6 +98,12 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	case tea.KeyPressMsg:
 		m.notice, m.away = "", false
 		cmd = m.press(msg)
+	case correction:
+		if key := tea.KeyPressMsg(msg); m.mode == typing {
+			m.tab().input.pressInLine(key)
+		} else {
+			cmd = m.press(key)
+		}
 	case tea.PasteMsg:
 		m.paste(msg.Content)
 	case tea.MouseClickMsg:
