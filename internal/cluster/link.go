@@ -43,8 +43,9 @@ type link struct {
 
 	// Owned by the loop.
 	presence              *presence
-	renewed               time.Time // when NATS stored our newest lease, by its own clock
-	forNames, forMessages waiters   // the commands of our members at the two fences
+	renewed               time.Time                // when NATS stored our newest lease, by its own clock
+	forNames, forMessages waiters                  // the commands of our members at the two fences
+	newestSent            map[string]time.Duration // of the private messages from each node
 }
 
 // supervise makes a new link whenever one ends, until ctx ends.
@@ -101,7 +102,7 @@ func (l *link) end() {
 // join makes a link, which ends with ctx at the latest. When join returns, each of our members
 // has its name in the log of names or has lost it.
 func (r *Room) join(ctx context.Context) (*link, error) {
-	l := &link{room: r, names: newFence(), messages: newFence()}
+	l := &link{room: r, names: newFence(), messages: newFence(), newestSent: make(map[string]time.Duration)}
 	l.claims, l.releases = make(chan struct{}, claimsAtOnce), make(chan struct{}, claimsAtOnce)
 	l.ctx, l.fail = context.WithCancelCause(ctx)
 	if err := l.begin(); err != nil {

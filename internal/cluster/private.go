@@ -35,6 +35,9 @@ type privateMessage struct {
 	// sender may have sent some of them (P-80). It also applies names up to Named,
 	// which include the recipient's.
 	Delivered, Named uint64
+	// From is the sender's node, and Sent the time since its start.
+	From string
+	Sent time.Duration
 }
 
 // Whisper delivers b to the connection called name, on any node (P-51). The only error is
@@ -108,7 +111,10 @@ func (r *Room) whisper(name string, b *hub.Block, settled bool, reply func(error
 	case !known:
 		l.after(settle, again)
 	default:
-		sent := privateMessage{name, at.Conn, string(b.Wire()), r.delivered.now(), at.sequence}
+		sent := privateMessage{
+			To: name, Conn: at.Conn, Line: string(b.Wire()), Delivered: r.delivered.now(), Named: at.sequence,
+			From: r.self.address(), Sent: time.Since(r.opened),
+		}
 		l.running.Go(func() {
 			delivered, err := l.send(at.identity, sent)
 			if !settled && errors.Is(err, ErrNobody) { // the recipient may have moved to another node
@@ -168,7 +174,7 @@ func (l *link) receive(question string) (answer string) {
 		return "" // the sender gets an error
 	}
 	r.opts.DoInTurn(got.To, func() (size int) {
-		if time.Since(began) > answerTime { // the sender has got an error, and later messages must not wait
+		if l.isLate(&got, began) {
 			return 0
 		}
 		b := hub.NewBlock([]byte(got.Line), 1)
@@ -181,4 +187,12 @@ func (l *link) receive(question string) (answer string) {
 		return len(got.Line)
 	})
 	return answer
+}
+
+// isLate reports whether the sender of a message has already got an error. Then the message must not
+// take the turn of others, nor follow the sender's next one (P-80). It may have waited before it came
+// here, which only later messages from its node show.
+func (l *link) isLate(m *privateMessage, came time.Time) bool {
+	l.newestSent[m.From] = max(l.newestSent[m.From], m.Sent)
+	return time.Since(came) > answerTime || l.newestSent[m.From]-m.Sent >= answerTime
 }

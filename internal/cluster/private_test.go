@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -34,7 +35,7 @@ func TestForgedTimeOfDelivery(t *testing.T) {
 	}
 }
 
-// late holds requests of other nodes until its gate opens.
+// late holds requests of other nodes until its gate opens, except those that say "quick".
 type late struct {
 	cluster.NATS
 	gate              context.Context //nolint:containedctx // it ends with the test at the latest
@@ -45,7 +46,9 @@ func (l *late) Serve(node string, answer func(string) string) error {
 	return l.NATS.Serve(node, func(question string) string {
 		l.arrived.Add(1)
 		defer l.answered.Add(1)
-		<-l.gate.Done()
+		if !strings.Contains(question, "quick") {
+			<-l.gate.Done()
+		}
 		return answer(question)
 	})
 }
@@ -99,6 +102,23 @@ func TestPrivateMessageIsNotInherited(t *testing.T) {
 	eventually(t, "the message is handled", func() bool { return late.answered.Load() == 1 })
 	alice.says("fence")
 	heir.hears("msg alice fence")
+}
+
+// A message that was refused must not follow the next one of its sender.
+//
+// Rules: P-80
+func TestLatePrivateMessageIsDropped(t *testing.T) {
+	one, two, late, proceed := openLate(t)
+	alice, bob := join(t, one), join(t, two)
+	if err := alice.login("alice"); err != nil || alice.whispers(bob.name, "slow") == nil {
+		t.Fatal("acknowledged before its delivery, or", err)
+	}
+	_ = alice.whispers(bob.name, "quick") // a busy machine may be too late for the answer
+	bob.hears("privmsg alice quick")
+	proceed()
+	eventually(t, "both are handled", func() bool { return late.answered.Load() == 2 })
+	alice.says("fence")
+	bob.hears("msg alice fence")
 }
 
 // Private messages take turns only with those to the same recipient. One that has waited longer than

@@ -24,6 +24,7 @@ type Room struct {
 	// Fixed after Open.
 	opts    Options
 	self    identity
+	opened  time.Time
 	history *history.History
 	stop    func()
 	running sync.WaitGroup // the supervisor of the link
@@ -58,13 +59,14 @@ type Room struct {
 func Open(ctx context.Context, opts Options) (*Room, error) {
 	r := &Room{
 		opts:    opts.orDefaults(),
+		opened:  time.Now(),
 		hub:     hub.New(),
 		members: make(map[*hub.Member]*member),
 		conns:   make(map[uint64]*member),
 		pending: make(map[string]*pendingBlock),
 		queued:  make(map[*hub.Member]*pendingBlock),
 	}
-	r.self = identity{r.opts.Node, strconv.FormatInt(time.Now().UnixMicro(), 36)}
+	r.self = identity{r.opts.Node, strconv.FormatInt(r.opened.UnixMicro(), 36)}
 	r.history = history.New(archive{r}, r.opts.Remember, r.opts.Memory, r.opts.Log)
 	living, stop := context.WithCancelCause(context.Background())
 	r.stop = func() { stop(errStopping) }
