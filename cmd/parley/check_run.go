@@ -3,11 +3,14 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"net/netip"
 
 	"github.com/spf13/cobra"
 
 	"parley/internal/conform"
+	"parley/internal/conform/drive"
 	"parley/internal/conform/report"
 	"parley/internal/conform/zoo"
 )
@@ -22,6 +25,9 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 	}
 	checks, err := f.begin(kind, prepare)
 	if err != nil {
+		if at, _ := netip.ParseAddrPort(f.opts.Address); f.opts.Server != nil && at.IsValid() && drive.NeedsReuse(ctx, at) {
+			err = fmt.Errorf("%w; closed connections still block this port: wait a minute, or set SO_REUSEADDR before bind", err)
+		}
 		_ = f.forms.write(f.noVerdict(kind, err.Error()), w.out) // a file that cannot be written now could not be written before
 		return err
 	}

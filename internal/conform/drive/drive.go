@@ -75,7 +75,7 @@ func New(opts Options) (*Programs, error) {
 
 // Listen opens the address to which the program will connect.
 func (p *Programs) Listen(ctx context.Context) (net.Listener, error) {
-	return listen(ctx, p.opts.Listen)
+	return listenSoon(ctx, p.opts.Listen)
 }
 
 // Together reports whether several instances may run, because each has its own port.

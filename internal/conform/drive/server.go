@@ -56,24 +56,30 @@ const dying = 5 * time.Second
 // awaitPort waits until the program can listen. It returns an error if another program
 // listens there.
 func (s *Server) awaitPort(ctx context.Context) error {
+	l, err := listenSoon(ctx, s.Address)
+	if err == nil {
+		return l.Close()
+	}
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return err
+	}
+	return nil // the address belongs to another machine, such as a container
+}
+
+// listenSoon is listen that waits while the system blocks the port.
+func listenSoon(ctx context.Context, address string) (net.Listener, error) {
 	ctx, cancel := context.WithTimeout(ctx, blocked)
 	defer cancel()
 	for began := time.Now(); ; {
-		l, err := listen(ctx, s.Address)
+		l, err := listen(ctx, address)
 		inUse, ok := errors.AsType[*inUseError](err)
-		switch {
-		case err == nil:
-			return l.Close()
-		case !ok:
-			return nil // the address belongs to another machine, such as a container
-		case inUse.holder == unknownHolder && time.Since(began) < dying:
-		case inUse.holder != "":
-			return err
+		if !ok || inUse.holder != "" && (inUse.holder != unknownHolder || time.Since(began) >= dying) {
+			return l, err
 		}
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
-			return err
+			return nil, err
 		}
 	}
 }
