@@ -47,6 +47,21 @@ func TestLogEmptiedWhileNobodySpeaks(t *testing.T) {
 	})
 }
 
+// Rules: X-7
+func TestLogEmptiedBeforeAStop(t *testing.T) {
+	file := stored(t, "one")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		m.say("lost").Stored()
+		synctest.Wait()
+		must(t, os.Truncate(file+"-wal", 0))
+		m.h.Close(t.Context())
+		if _, err := os.Stat(file + "-gap"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // If all of the log is copied, the file loses nothing. But while somebody reads, SQLite still
 // writes behind a hole, and would ignore those changes after a crash.
 //

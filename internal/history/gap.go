@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"time"
 )
@@ -26,15 +27,15 @@ func (l *Log) loadGap() {
 // beyond returns an ID above all that a server may have given after newest. Usually the clock
 // tells that, but a file keeps the IDs of a clock that was once ahead.
 func beyond(newest int64, now time.Time) int64 {
-	if newest > now.Add(MaxAhead).UnixMicro() {
-		return newest + 1<<32
+	if newest <= now.UnixMicro() {
+		return now.UnixMicro()
 	}
-	return max(newest, now.UnixMicro())
+	return newest + 1<<32 + rand.Int64N(1<<32) // random, because a backup may be restored twice
 }
 
 // markGap creates or removes the mark. If that fails, the next call tries again.
 func (l *Log) markGap() {
-	lacks := l.overdue(markTime) > 0 || l.present() != nil
+	lacks := l.overdue(markTime) > 0 || l.checkFiles() != nil
 	l.mu.Lock()
 	lacks = lacks || l.unkept > l.recorded.Load() || errors.Is(l.disk.Err, errDamaged)
 	l.mu.Unlock()

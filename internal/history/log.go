@@ -212,7 +212,7 @@ func (l *Log) Disk() Disk {
 	if l.file == nil {
 		return Disk{}
 	}
-	l.checkFiles()
+	_ = l.checkFiles() // it is in the result
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.disk

@@ -43,13 +43,10 @@ func (l *Log) tend(do func(isLarge bool)) {
 	})
 }
 
-// tendMessages removes old messages, and notices a missing file although nobody speaks.
+// tendMessages removes old messages.
 func (l *Log) tendMessages() {
 	l.prune()
-	l.repeat(pruneEvery, func() {
-		l.checkFiles()
-		l.prune()
-	})
+	l.repeat(pruneEvery, l.prune)
 }
 
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
@@ -57,13 +54,16 @@ func (l *Log) tendMessages() {
 func (l *Log) tendIndex() {
 	_ = l.file.setIndex(l.life, "automerge", 0)
 	_ = l.file.setIndex(l.life, "crisismerge", 256)
-	l.tend(func(bool) {
-		if err := l.file.gently(l.life, merge); errors.Is(err, errDamaged) { // no commit may come and find it
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.note(err)
-		}
-	})
+	l.tend(func(bool) { l.noteDamage(l.file.gently(l.life, merge)) })
+}
+
+// noteDamage notes if a change has found an emptied log. No message may come whose commit finds it.
+func (l *Log) noteDamage(err error) {
+	if errors.Is(err, errDamaged) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.note(err)
+	}
 }
 
 // tendLog copies the log of changes into the file. SQLite would never empty it while somebody

@@ -157,11 +157,12 @@ func (c *contents) setMark(m mark) {
 
 // checkFiles notes whether the files are what they were. The next commit finds out by
 // itself; this is for a chat in which nobody speaks.
-func (l *Log) checkFiles() {
+func (l *Log) checkFiles() error {
 	err := l.present()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil || errors.Is(l.disk.Err, errDeleted) || errors.Is(l.disk.Err, errReplaced) {
 		l.note(err)
 	}
+	return err
 }

@@ -260,6 +260,8 @@ func (l *Log) Close(ctx context.Context) {
 	l.running.Wait()
 	if l.unkept > 0 && !l.isDamaged() {
 		_ = l.storeGap() // if this fails, the mark remains
+	} else if err == nil && l.present() == nil {
+		l.noteDamage(l.file.try(func(*sql.Tx) error { return nil }))
 	}
 	l.markGap()
 	if err == nil { // else the next start does what is left
