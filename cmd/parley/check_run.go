@@ -25,9 +25,6 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 	}
 	checks, err := f.begin(kind, prepare)
 	if err != nil {
-		if at, _ := netip.ParseAddrPort(f.opts.Address); f.opts.Server != nil && at.IsValid() && drive.NeedsReuse(ctx, at) {
-			err = fmt.Errorf("%w; closed connections still block this port: wait a minute, or set SO_REUSEADDR before bind", err)
-		}
 		_ = f.forms.write(f.noVerdict(kind, err.Error()), w.out) // a file that cannot be written now could not be written before
 		return err
 	}
@@ -35,6 +32,9 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 	run, err := conform.Run(ctx, kind, checks, f.opts)
 	end()
 	if err != nil {
+		if at, _ := netip.ParseAddrPort(f.opts.Address); f.opts.Server != nil && at.IsValid() && drive.NeedsReuse(ctx, at) {
+			err = fmt.Errorf("%w; closed connections still block this port: wait a minute, or set SO_REUSEADDR before bind", err)
+		}
 		_ = f.forms.write(f.noVerdict(kind, err.Error()), w.out)
 		if absent, ok := errors.AsType[*conform.AbsentError](err); ok {
 			report.Printed(w.err, absent.Printed)
