@@ -78,7 +78,12 @@ var endings = map[session.Reason]web.Ending{
 // Closing implements [loop.Peer].
 func (b browser) Closing() {
 	reason := b.Peer.(interface{ Reason() session.Reason }).Reason()
-	b.end(endings[reason])
+	ending := endings[reason]
+	// Behind a proxy, no limit for its address covers the HTTP place that a refused browser keeps.
+	if r, ok := b.Peer.(*refused); ok && !r.part() {
+		ending = web.Crowded
+	}
+	b.end(ending)
 	if b.Dropped() && b.server.accepting.Err() != nil {
 		_ = visitorOf(b.nc).Close() // its time is over, and nobody waits for it (P-73)
 	}

@@ -288,6 +288,7 @@ func (c *conn) hangUp() {
 	c.ahead = nil
 	c.changed.Broadcast()
 	c.beginEnd()
+	crowded := c.ending == Crowded
 	c.mu.Unlock()
 	c.sending <- struct{}{}
 	_ = c.nc.SetWriteDeadline(time.Now().Add(closeWithin)) // an error shows at the write
@@ -296,6 +297,9 @@ func (c *conn) hangUp() {
 	}
 	c.out.drop()
 	<-c.sending
+	if crowded {
+		c.abort()
+	}
 	<-c.received // the browser has closed too, or its time is over
 	_ = c.nc.Close()
 	c.hard.Stop()

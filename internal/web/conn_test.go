@@ -69,6 +69,22 @@ func TestTimeForAPong(t *testing.T) {
 	}
 }
 
+// A flood of refused browsers that never answer must not hold the page's places for a second each.
+func TestCrowdedEndsAtOnce(t *testing.T) {
+	for ending, want := range map[Ending]time.Duration{Full: closeWithin, Crowded: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			browser, nc := net.Pipe()
+			c, began := newConn(nc, nil, 0), time.Now()
+			go c.receive()
+			go func() { _, _ = io.Copy(io.Discard, browser) }()
+			c.endsWith(ending)
+			if c.Close(); time.Since(began) != want {
+				t.Errorf("ending %d took %v", ending, time.Since(began))
+			}
+		})
+	}
+}
+
 // deadlocked is a network that reports its end. Its writes ignore deadlines, so only that ends them.
 type deadlocked struct {
 	net.Conn
