@@ -31,11 +31,12 @@ type host struct {
 
 	mu     sync.Mutex // guards all below
 	starts int
-	began  time.Time // the last start
-	heard  bool      // the program has accepted a connection since then
-	used   bool      // a check has run since then
-	worn   bool      // a check has failed since then, and may have left something behind
-	stuck  bool      // the program accepts or answers nobody any more
+	began  time.Time     // the last start
+	waited time.Duration // for all starts, which is mostly for the port
+	heard  bool          // the program has accepted a connection since then
+	used   bool          // a check has run since then
+	worn   bool          // a check has failed since then, and may have left something behind
+	stuck  bool          // the program accepts or answers nobody any more
 }
 
 // ready starts the program if it does not run yet or any more. If the next check runs
@@ -55,9 +56,21 @@ func (h *host) ready(ctx context.Context, alone bool) (start int, used bool, err
 	}
 	h.starts++
 	h.heard, h.worn, h.stuck = false, false, false
+	asked := time.Now()
 	err = h.program.Start(ctx)
 	h.began = time.Now()
+	h.waited += h.began.Sub(asked)
 	return h.starts, false, err
+}
+
+// blamePort names the cause if starts have taken much of a run's limit.
+func (h *host) blamePort(why string, limit time.Duration) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if limit == 0 || h.waited < limit/4 {
+		return why
+	}
+	return "the server does not set SO_REUSEADDR, so its starts had to wait for the port: " + why
 }
 
 // look returns the number of the latest start, and how the program has ended, or "".

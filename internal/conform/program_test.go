@@ -245,3 +245,21 @@ func TestRepeatsOnAFreshServer(t *testing.T) {
 		t.Errorf("%d checks and %d attempts failed; want 0, and at most 6", report.Count(conform.Failed), failures.Load())
 	}
 }
+
+// blockedProgram is one whose port never becomes free.
+type blockedProgram struct{ *fakeProgram }
+
+func (blockedProgram) Start(ctx context.Context) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// Without the cause, a student would look for a sleep in vain.
+func TestLimitNamesABlockedPort(t *testing.T) {
+	program := newFake(t, nil)
+	opts := conform.Options{Address: program.address, Server: blockedProgram{program}, Limit: time.Second}
+	report := runWith(t.Context(), t, opts, check("any", func(t *conform.ServerT) { t.Connect("alice") }))
+	if !strings.Contains(report.Broken, "SO_REUSEADDR") {
+		t.Errorf("got %q", report.Broken)
+	}
+}
