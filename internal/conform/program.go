@@ -32,7 +32,7 @@ type host struct {
 	mu     sync.Mutex // guards all below
 	starts int
 	began  time.Time     // the last start
-	waited time.Duration // for all starts, which is mostly for the port
+	waited time.Duration // in all starts; only a blocked port makes them slow
 	heard  bool          // the program has accepted a connection since then
 	used   bool          // a check has run since then
 	worn   bool          // a check has failed since then, and may have left something behind
