@@ -75,7 +75,10 @@ func (e *editor) move(to int) {
 	e.left, e.right = text[:to], text[to:]
 }
 
-func (e *editor) wordStart() int { return strings.LastIndex(strings.TrimRight(e.left, " "), " ") + 1 }
+func (e *editor) wordStart() int {
+	const space = " \r\n"
+	return strings.LastIndexAny(strings.TrimRight(e.left, space), space) + 1
+}
 
 // complete replaces the word before the cursor with the next one that find offers.
 func (e *editor) complete(find func(line string) (start int, words []string)) {

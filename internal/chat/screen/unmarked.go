@@ -21,11 +21,11 @@ type unmarked struct {
 // enterDue says that no text has followed the Enter of this time.
 type enterDue time.Time
 
-// correction is a key that erases within lines that were typed ahead. It must not reach an earlier
-// line, which may name the recipient of this one.
+// correction is a key that erases or moves back within lines that were typed ahead. It must not reach
+// an earlier line, which may name the recipient of this one.
 type correction tea.KeyPressMsg
 
-var erases = regexp.MustCompile(`backspace$|^ctrl\+[huw]$`)
+var corrects = regexp.MustCompile(`(backspace|left)$|^(home|alt\+b|ctrl\+[abhuw])$`)
 
 var (
 	enterKey  = tea.KeyPressMsg{Code: tea.KeyEnter}
@@ -59,7 +59,7 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	switch {
 	case held && name == lineBreak.String(): // CR LF is one Enter
 		return nil
-	case key.Text == "" && fast && now.Before(u.until) && erases.MatchString(name):
+	case key.Text == "" && fast && now.Before(u.until) && corrects.MatchString(name):
 		return u.pass(correction(key))
 	case key.Text == "" && name != "enter" && name != "tab":
 		if held && !typedAhead.MatchString(name) {

@@ -14,7 +14,7 @@ func TestUnmarked(t *testing.T) {
 	special := map[rune]tea.KeyPressMsg{
 		'\r': enterKey, '\n': lineBreak, '\t': {Code: tea.KeyTab}, '<': {Code: tea.KeyLeft},
 		'(': {Code: '(', Mod: tea.ModAlt}, '\f': {Code: 'l', Mod: tea.ModCtrl},
-		'U': {Code: 'u', Mod: tea.ModCtrl}, 'W': {Code: 'w', Mod: tea.ModCtrl},
+		'U': {Code: 'u', Mod: tea.ModCtrl}, 'W': {Code: 'w', Mod: tea.ModCtrl}, 'H': {Code: tea.KeyHome},
 	}
 	for keys, want := range map[string]struct {
 		input string
@@ -27,6 +27,9 @@ func TestUnmarked(t *testing.T) {
 		"/msg c\rx yUUd":          {"/msg c\rd", false},
 		"/msg c\rxWWd":            {"/msg c\rd", false},
 		"a\rb\r,,,,,,U":           {"", false},
+		"/msg c\rxHd<<":           {"/msg c\rdx", false},
+		"/msg c\rx,,,,,,Wd":       {"/msg c\rd", false},
+		"a\rb,,,,,,Hc":            {"ca\rb", false},
 		"a\r<b":                   {"b", true},
 		"/quit\r\rb\t/quit\r,":    {"/quit\r\rb\t/quit\r", false},
 		"a\rb,,,,\r/quit\r,":      {"a\rb\r/quit\r", false},
