@@ -32,7 +32,7 @@ type host struct {
 	mu     sync.Mutex // guards all below
 	starts int
 	began  time.Time     // the last start
-	waited time.Duration // in all starts; only a blocked port makes them slow
+	waited time.Duration // in all restarts; only a blocked port makes them slow
 	heard  bool          // the program has accepted a connection since then
 	used   bool          // a check has run since then
 	worn   bool          // a check has failed since then, and may have left something behind
@@ -59,18 +59,20 @@ func (h *host) ready(ctx context.Context, alone bool) (start int, used bool, err
 	asked := time.Now()
 	err = h.program.Start(ctx)
 	h.began = time.Now()
-	h.waited += h.began.Sub(asked)
+	if h.starts > 1 { // another program may have blocked the first one
+		h.waited += h.began.Sub(asked)
+	}
 	return h.starts, false, err
 }
 
-// blamePort names the cause if starts have taken much of a run's limit.
-func (h *host) blamePort(why string, limit time.Duration) string {
+// whyOver is [whyOver], and names the cause if restarts have taken much of the run's limit.
+func (h *host) whyOver(ctx context.Context) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if limit == 0 || h.waited < limit/4 {
-		return why
+	if e, ok := errors.AsType[limitError](context.Cause(ctx)); ok && h.waited > e.limit/4 {
+		return "the server does not set SO_REUSEADDR, so its restarts had to wait for the port: " + e.Error()
 	}
-	return "the server does not set SO_REUSEADDR, so its starts had to wait for the port: " + why
+	return whyOver(ctx)
 }
 
 // look returns the number of the latest start, and how the program has ended, or "".

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/conform"
@@ -246,20 +247,31 @@ func TestRepeatsOnAFreshServer(t *testing.T) {
 	}
 }
 
-// blockedProgram is one whose port never becomes free.
-type blockedProgram struct{ *fakeProgram }
+// blockedProgram is one whose port is blocked after so many starts.
+type blockedProgram struct {
+	*fakeProgram
+	after int64
+}
 
-func (blockedProgram) Start(ctx context.Context) error {
+func (b blockedProgram) Start(ctx context.Context) error {
+	if int64(b.starts.Load()) < b.after {
+		return b.fakeProgram.Start(ctx)
+	}
 	<-ctx.Done()
 	return ctx.Err()
 }
 
-// Without the cause, a student would look for a sleep in vain.
+// Without the cause, a student would look for a sleep in vain. But the first start is not the
+// program's fault.
 func TestLimitNamesABlockedPort(t *testing.T) {
-	program := newFake(t, nil)
-	opts := conform.Options{Address: program.address, Server: blockedProgram{program}, Limit: time.Second}
-	report := runWith(t.Context(), t, opts, check("any", func(t *conform.ServerT) { t.Connect("alice") }))
-	if !strings.Contains(report.Broken, "SO_REUSEADDR") {
-		t.Errorf("got %q", report.Broken)
+	for after, want := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			opts := conform.Options{Address: "127.0.0.1:1", Server: blockedProgram{new(fakeProgram), int64(after)}, Limit: time.Minute}
+			fails := check("fails", func(t *conform.ServerT) { t.Fail(conform.Closed, "anything", "nothing") })
+			report := runWith(t.Context(), t, opts, fails)
+			if strings.Contains(report.Broken, "SO_REUSEADDR") != want || report.Broken == "" {
+				t.Errorf("blocked after %d starts: %q", after, report.Broken)
+			}
+		})
 	}
 }

@@ -52,7 +52,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 		return nil, r.absent
 	}
 	if ctx.Err() != nil {
-		r.breakOff(r.host.blamePort(whyOver(ctx), opts.Limit))
+		r.breakOff(r.host.whyOver(ctx))
 	}
 	report := &Report{
 		Target: target, Address: opts.Address, Dialect: opts.Dialect, Step: opts.Step, Seed: opts.Seed,
