@@ -33,8 +33,6 @@ func (s *Server) newHTTP(handler http.Handler, answer time.Duration) *http.Serve
 		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeader,
 		ErrorLog:       log.New(&httpReports{log: s.log}, "", 0), //nolint:forbidigo // the server takes no other kind of log
-
-		DisableGeneralOptionsHandler: true, // it would wait for the body of OPTIONS *, without asking our handler
 	}
 }
 

@@ -111,6 +111,7 @@ type visitorKey struct{}
 func (svc *service) trustProxies() {
 	s, next := svc.server, svc.limitDownloads(svc.http.Handler)
 	var warned sync.Once
+	svc.http.ConnState = s.ignoreBodies
 	svc.http.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {
 		return context.WithValue(ctx, visitorKey{}, visitorOf(nc))
 	}
@@ -120,7 +121,6 @@ func (svc *service) trustProxies() {
 		switch peer := remoteOf(v); {
 		case !web.IsForwarded(r.Header):
 		case s.proxies.HTTP.Contains(peer.Addr()):
-			ignoreBody(w, r)
 			client, err := web.ClientOf(r.Header, s.proxies.HTTP.Contains)
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusBadRequest)
@@ -141,12 +141,12 @@ func (svc *service) trustProxies() {
 	})
 }
 
-// ignoreBody ends a connection after the answer if the request has a body. No page needs one, and a
-// client that withholds it would occupy a connection of the proxy.
-func ignoreBody(w http.ResponseWriter, r *http.Request) {
-	if r.ContentLength != 0 {
-		w.Header().Set("Connection", "close")
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now())
+// ignoreBodies keeps Go's server from waiting for the body of a request through a proxy. No page
+// needs one, and a client that withholds it would occupy a connection of the proxy. A handler could
+// not do this, because Go answers some requests by itself, such as OPTIONS *.
+func (s *Server) ignoreBodies(nc net.Conn, state http.ConnState) {
+	if state == http.StateActive && s.proxies.HTTP.Contains(remoteOf(visitorOf(nc).Patient).Addr()) {
+		_ = nc.SetReadDeadline(time.Now()) // the header has come; without a body, Go lifts this again
 	}
 }
 

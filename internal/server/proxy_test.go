@@ -190,6 +190,7 @@ func TestSlowRequestsBehindProxy(t *testing.T) {
 
 	began := time.Now()
 	io.Copy(io.Discard, get("/", "192.0.2.1\r\nContent-Length: 1", "200"))
+	io.Copy(io.Discard, get("/", "192.0.2.1\r\nExpect: x\r\nContent-Length: 1", "417"))
 	options := dial(t, addrs["web"])
 	options.ask("OPTIONS * HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\nContent-Length: 1\r\n\r")
 	io.Copy(io.Discard, options)
