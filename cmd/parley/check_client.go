@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -46,7 +47,7 @@ to type into it.`, standard),
 					return err
 				}
 				f.opts.Again = again(cmd, addresses, command)
-				return f.ready(cmd.Context(), command)
+				return f.ready(cmd.Context(), w, command)
 			})
 		},
 	}
@@ -105,13 +106,19 @@ func (f *checkFlags) programs(w world, command []string, listen, standard string
 }
 
 // ready checks that the program exists and that its address is free.
-func (f *checkFlags) ready(ctx context.Context, command []string) error {
+func (f *checkFlags) ready(ctx context.Context, w world, command []string) error {
 	if len(command) > 0 {
 		if err := exists(command); err != nil {
 			return err
 		}
 	}
-	l, err := f.opts.Programs.Listen(ctx)
+	soon, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	l, err := f.opts.Programs.Listen(soon)
+	if err != nil && soon.Err() != nil && ctx.Err() == nil {
+		fmt.Fprintln(w.err, "Waiting for the port, which closed connections can block for a minute.")
+		l, err = f.opts.Programs.Listen(ctx)
+	}
 	if err != nil {
 		return err
 	}
