@@ -181,13 +181,13 @@ func TestPrivateMessagesOfOtherNodes(t *testing.T) {
 // Rules: P-71
 func TestShortPrivateMessagesPass(t *testing.T) {
 	one, two, jam := openJammed(t, 1<<30)
-	bob, first, second := join(t, two), join(t, one), join(t, one)
-	usersOf(one) // now it knows bob
+	bob, eve, first, second := join(t, two), join(t, two), join(t, one), join(t, one)
+	usersOf(one) // now it knows bob and eve
 	var replies sync.WaitGroup
 	replies.Add(2)
 	one.Do(func() {
 		long := "privmsg a " + strings.Repeat("x", 1<<20) + "\n"
-		one.Whisper(first.in, bob.name, hub.NewBlock([]byte(long), 1), func(error) { replies.Done() })
+		one.Whisper(first.in, eve.name, hub.NewBlock([]byte(long), 1), func(error) { replies.Done() })
 		one.Whisper(second.in, bob.name, hub.NewBlock([]byte("privmsg b hi\n"), 1), func(err error) {
 			if err != nil {
 				t.Error(err)
@@ -203,16 +203,46 @@ func TestShortPrivateMessagesPass(t *testing.T) {
 // Short ones have a limit too, or thousands of them would break a slow link.
 func TestShortPrivateMessagesWait(t *testing.T) {
 	one, two, jam := openJammed(t, 1<<30)
-	bob, first, second := join(t, two), join(t, one), join(t, one)
-	usersOf(one) // now it knows bob
-	reply := make(chan error, 2)
+	bob, second := join(t, two), join(t, one)
+	var others []*ear
+	for range 10 {
+		others = append(others, join(t, two))
+	}
+	usersOf(one) // now it knows all
+	reply := make(chan error, 1)
 	one.Do(func() {
-		long := "privmsg a " + strings.Repeat("x", 5<<18) + "\n"
-		one.Whisper(first.in, bob.name, hub.NewBlock([]byte(long), 1), func(error) {})
+		for i := range 300 {
+			short := "privmsg a " + strings.Repeat("x", 1000) + "\n"
+			one.Whisper(new(hub.Member), others[i%10].name, hub.NewBlock([]byte(short), 1), func(error) {})
+		}
 		one.Whisper(second.in, bob.name, hub.NewBlock([]byte("privmsg b hi\n"), 1), func(err error) { reply <- err })
 		one.Drop(second.in)
 	})
 	if jam.open(); <-reply == nil {
 		t.Error("it has not waited")
+	}
+}
+
+// Messages to one recipient take only a part of the link, so those to others pass them.
+//
+// Rules: P-71
+func TestPrivateMessagesToOthersPass(t *testing.T) {
+	one, two, jam := openJammed(t, 1<<30)
+	busy, bob, alice := join(t, two), join(t, two), join(t, one)
+	usersOf(one) // now it knows both
+	line := hub.NewBlock([]byte("privmsg a "+strings.Repeat("x", 16_000)+"\n"), 1)
+	reply := make(chan error, 1)
+	one.Do(func() {
+		for range 100 {
+			gone := new(hub.Member)
+			one.Whisper(gone, busy.name, line, func(error) {})
+			one.Drop(gone)
+		}
+		one.Whisper(alice.in, bob.name, hub.NewBlock(line.Wire(), 1), func(err error) { reply <- err })
+		one.Drop(alice.in) // too late, unless its message has waited
+	})
+	jam.open()
+	if err := <-reply; err != nil {
+		t.Error(err)
 	}
 }

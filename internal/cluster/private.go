@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,9 +22,11 @@ const (
 	// copies is the memory of a private message on its way, as a multiple of its size. It is there
 	// as a block, as a string and as JSON, which may be twice as long.
 	copies = 4
-	// shortWhisper is the size below which a private message may use a quarter more room on the
-	// link. Long messages to a silent node can hold their room for seconds.
+	// shortWhisper is the size below which a private message does not wait for long ones. Those can
+	// hold their room for seconds if a node is silent.
 	shortWhisper = 1 << 10
+	// whisperCost limits the number of short messages that wait in the recipient's node.
+	whisperCost = 512
 )
 
 // privateMessage is one on its way to another node.
@@ -43,53 +46,35 @@ type privateMessage struct {
 // Whisper delivers b to the connection called name, on any node (P-51). The only error is
 // [hub.ErrNoRecipient]; it also stands for a missing answer.
 //
-// If too much is on its way to other nodes, b waits for its turn. Then [Room.Drop] can still free
-// it (P-74).
+// If too much is on its way to this recipient, or to other nodes, b waits for its turn. So a busy
+// recipient delays nobody else. [Room.Drop] can still free a message that waits (P-74).
 func (r *Room) Whisper(from *hub.Member, name string, b *hub.Block, reply func(error)) {
 	if r.hub.Has(name) {
 		r.whisper(name, b, false, reply)
 		return
 	}
-	if len(b.Wire()) < shortWhisper && r.whispering < min(r.opts.underway(), r.opts.sending(copies)*5/4) {
-		r.whisperNow(name, b, reply)
-		return
+	own, size, link := &pendingBlock{Block: b, from: from}, len(b.Wire()), &r.longWhispers
+	if size < shortWhisper {
+		link = &r.shortWhispers
 	}
-	own := &pendingBlock{Block: b, from: from}
-	r.whispers, r.queued[from] = append(r.whispers, queuedWhisper{own, name, reply}), own
-	r.whisperQueued()
-}
-
-// queuedWhisper is a private message that waits for its turn.
-type queuedWhisper struct {
-	own   *pendingBlock
-	to    string
-	reply func(error)
-}
-
-// whisperQueued sends the private messages whose turn has come.
-func (r *Room) whisperQueued() {
-	for len(r.whispers) > 0 && r.whispering < r.opts.sending(copies) {
-		w := r.whispers[0]
-		r.whispers[0], r.whispers = queuedWhisper{}, r.whispers[1:]
-		if delete(r.queued, w.own.from); w.own.Block == nil {
-			w.reply(hub.ErrNoRecipient)
-			continue
-		}
-		r.whisperNow(w.to, w.own.Block, w.reply)
-	}
-}
-
-// whisperNow sends a private message, which counts until its answer.
-func (r *Room) whisperNow(name string, b *hub.Block, reply func(error)) {
-	size, later := copies*len(b.Wire()), false
-	r.whispering += size
-	r.whisper(name, b, false, func(err error) {
-		r.whispering -= size
-		if reply(err); later { // else the caller continues
-			r.whisperQueued()
-		}
+	to := cmp.Or(r.recipients[name], &window{limit: atOnce})
+	r.queued[from], r.recipients[name] = own, to
+	to.add(size+whisperCost, func(received func()) {
+		link.add(copies*size, func(sent func()) {
+			end := func(err error) {
+				reply(err)
+				sent()
+				if received(); to.isEmpty() && r.recipients[name] == to {
+					delete(r.recipients, name)
+				}
+			}
+			if delete(r.queued, from); own.Block == nil {
+				end(hub.ErrNoRecipient)
+				return
+			}
+			r.whisper(name, own.Block, false, end)
+		})
 	})
-	later = true
 }
 
 // whisper tries once more if nobody has the name, unless settled is set. Before the

@@ -139,7 +139,8 @@ func TestPrivateMessageExpires(t *testing.T) {
 	if err := join(t, two).login("bob"); err != nil {
 		t.Fatal(err)
 	}
-	if err := join(t, one).whispers("bob", "psst"); err == nil || <-size > 0 {
+	err := join(t, one).whispers("bob", "psst")
+	if eventually(t, "it has its turn", func() bool { return len(size) > 0 }); err == nil || <-size > 0 {
 		t.Errorf("it was delivered: %v", err)
 	}
 }

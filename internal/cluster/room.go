@@ -49,9 +49,11 @@ type Room struct {
 
 	publishing int                           // bytes in pending
 	queue      []*pendingBlock               // our own blocks that wait for room in pending, oldest first
-	queued     map[*hub.Member]*pendingBlock // the same, and those in whispers, by sender
-	whispering int                           // bytes of memory for private messages on their way
-	whispers   []queuedWhisper               // private messages that wait for room there, oldest first
+	queued     map[*hub.Member]*pendingBlock // the same, and private ones that wait, by sender
+
+	// Private messages on their way.
+	recipients                  map[string]*window // by name, in bytes of text
+	shortWhispers, longWhispers window             // to all of them, in bytes of memory
 }
 
 // Open joins a cluster, or creates it if this is the first node. The error says what is
@@ -65,7 +67,11 @@ func Open(ctx context.Context, opts Options) (*Room, error) {
 		conns:   make(map[uint64]*member),
 		pending: make(map[string]*pendingBlock),
 		queued:  make(map[*hub.Member]*pendingBlock),
+
+		recipients: make(map[string]*window),
 	}
+	r.longWhispers.limit = r.opts.sending(copies)
+	r.shortWhispers.limit = r.longWhispers.limit / 4
 	r.self = identity{r.opts.Node, strconv.FormatInt(r.opened.UnixMicro(), 36)}
 	r.history = history.New(archive{r}, r.opts.Remember, r.opts.Memory, r.opts.Log)
 	living, stop := context.WithCancelCause(context.Background())
