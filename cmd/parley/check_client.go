@@ -116,7 +116,7 @@ func (f *checkFlags) ready(ctx context.Context, w world, command []string) error
 	defer cancel()
 	l, err := f.opts.Programs.Listen(soon)
 	if err != nil && soon.Err() != nil && ctx.Err() == nil {
-		fmt.Fprintln(w.err, "Waiting for the port, which closed connections can block for a minute.")
+		fmt.Fprintln(w.err, "Waiting up to a minute for the port to become free.")
 		l, err = f.opts.Programs.Listen(ctx)
 	}
 	if err != nil {
