@@ -452,7 +452,9 @@ func (n *remote) Serve(node string, answer func(question string) string) error {
 	requests, err := n.conn.Subscribe(n.opts.node(node), func(m *nats.Msg) {
 		cost := min(int64(copies*len(m.Data)+requestCost), n.serveLimit())
 		_ = n.serving.Acquire(context.Background(), cost) // only a context makes it fail
-		go func() {                                       // an answer waits for a round of the loop, and others must not wait behind it
+
+		// An answer waits for a round of the loop, and others must not wait behind it.
+		go func() {
 			defer n.serving.Release(cost)
 			if n.conn.IsClosed() {
 				return
