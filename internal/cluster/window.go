@@ -1,7 +1,7 @@
 package cluster
 
-// window bounds the bytes that are on their way somewhere. What does not fit waits, in the order of
-// its arrival. The loop owns it.
+// window bounds the bytes that are on their way somewhere. Further messages wait, in the order of
+// their arrival. The loop owns it.
 type window struct {
 	limit, used int
 	waiting     []func()
