@@ -87,3 +87,20 @@ func TestLogEmptiedAfterItIsCopied(t *testing.T) {
 		t.Error("not stored after a restart")
 	}
 }
+
+// SQLite cannot go on without the index of its log. The next start rebuilds it.
+func TestIndexOfTheLogEmptied(t *testing.T) {
+	file := stored(t, "one")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		m.say("two").Stored()
+		synctest.Wait()
+		must(t, os.Truncate(file+"-shm", 0))
+		if err := m.h.Disk().Err; err == nil || !strings.Contains(err.Error(), "-shm: it was emptied") {
+			t.Errorf("the disk: %v", err)
+		}
+	})
+	if got := exported(t, file); len(got) != 2 {
+		t.Errorf("the file has %v", got)
+	}
+}

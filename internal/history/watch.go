@@ -15,6 +15,7 @@ import (
 var (
 	errDeleted  = errors.New("it was deleted while the server runs: put it back, or start the server again")
 	errReplaced = errors.New("it was replaced while the server runs: put it back, or start the server again")
+	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
 )
 
@@ -57,6 +58,8 @@ func (l *Log) present() error {
 			err = errReplaced
 		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
 			err = errDamaged
+		case err == nil && w.name == l.lock.name+"-shm" && info.Size() == 0:
+			err = errEmptied
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
