@@ -3,11 +3,13 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -125,6 +127,32 @@ func TestOneFileOfTwo(t *testing.T) {
 			!bytes.Contains(written, []byte("No verdict")) || bytes.Contains(written, []byte("old ")) {
 			t.Errorf("exit code %d, %q; the file of %s: %v, %q", code, errs.String(), other, err, written)
 		}
+	}
+}
+
+// If a server cannot start on a port that closed connections block, the error names that cause.
+func TestBlockedPortIsNamed(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("NOT RUN: connections block a port in other ways here")
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	left, err := l.Accept()
+	if err = errors.Join(err, l.Close()); err != nil {
+		t.Fatal(err)
+	}
+	defer left.Close()
+	var errs bytes.Buffer
+	code := run(t.Context(), []string{"check", "server", l.Addr().String(), "--", "false"}, world{out: io.Discard, err: &errs})
+	if code != exitNoVerdict || !strings.Contains(errs.String(), "SO_REUSEADDR") {
+		t.Errorf("exit code %d, %q", code, &errs)
 	}
 }
 

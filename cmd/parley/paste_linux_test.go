@@ -211,3 +211,17 @@ func TestScriptWithBOMPublishesNothing(t *testing.T) {
 	runs(t.Context(), t, "\ufeff/msg bot\r\nsecret \ufffd\r\n", exitOK, "", "chat", "bob@"+address)
 	hears(t, bot, client.Message{Text: "secret \ufffd", Private: true})
 }
+
+// The editor counts the width of each emoji, so a terminal must not join them. The message keeps them joined.
+func TestChatPlainShowsEmojiApart(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), joinChat(t, "alice", address, "--plain")
+	c.shows(`\n>`)
+	c.press("👩\u200d💻 done")
+	if c.shows("done"); c.wrote("👩\u200d") {
+		t.Error("the draft has a joiner")
+	}
+	c.press("\r")
+	hears(t, bot, client.Message{Text: "👩\u200d💻 done"})
+}

@@ -3,11 +3,14 @@ package conform_test
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/conform"
@@ -278,4 +281,28 @@ func TestPauseInOutput(t *testing.T) {
 	if result.Status != conform.Passed {
 		t.Error(result.Message)
 	}
+}
+
+// Copies of a client share the limits of a sandbox, so their number must not depend on the machine.
+func TestFourCopiesAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var running atomic.Int32
+		var checks []*conform.Check
+		end := make(chan struct{})
+		for i := range 9 {
+			checks = append(checks, &conform.Check{
+				ID: fmt.Sprint("client-", i), Rule: "P-1", Target: conform.Client, Step: 1, Title: "client",
+				TestClient: func(*conform.ClientT) { running.Add(1); <-end },
+			})
+		}
+		go func() {
+			defer close(end)
+			if synctest.Wait(); running.Load() != 4 {
+				t.Errorf("%d run at once", running.Load())
+			}
+		}()
+		if _, err := conform.Run(t.Context(), conform.Client, checks, conform.Options{Programs: scripted(nil), Workers: 64}); err != nil {
+			t.Fatal(err)
+		}
+	})
 }
