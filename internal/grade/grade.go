@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"parley/internal/conform"
+	"parley/internal/conform/drive"
 	"parley/internal/course"
 )
 
@@ -318,7 +319,7 @@ func prepare(work string) error {
 // judge starts a judge for a job and returns its outcome. An error means that the judge
 // itself has failed, or was interrupted.
 func (o *Options) judge(ctx context.Context, job *Job) (outcome Outcome, err error) {
-	const slack = time.Minute + blockTime // to copy the submission, to wait for its port, and to write reports
+	const slack = time.Minute + drive.BlockTime // to copy the submission, to wait for its port, and to write reports
 	limited, cancel := context.WithTimeout(ctx, job.Limits.Build+job.Limits.Time+slack)
 	defer cancel()
 	cmd := o.Judge(limited)

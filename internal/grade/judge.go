@@ -102,7 +102,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	blocked := j.isBlocked(ctx)
 	printed, err := check(ctx, args, box.wrap)
 	if err != nil && blocked {
-		for until := time.Now().Add(blockTime); j.isBlocked(ctx) && time.Now().Before(until); {
+		for until := time.Now().Add(drive.BlockTime); j.isBlocked(ctx) && time.Now().Before(until); {
 			time.Sleep(100 * time.Millisecond)
 		}
 		printed, err = check(ctx, args, box.wrap)
@@ -112,9 +112,6 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	}
 	return Outcome{}
 }
-
-// blockTime is how long the system keeps closed connections, and a little more.
-const blockTime = 65 * time.Second
 
 // isBlocked reports whether connections of an earlier job may keep a server from listening. Most
 // servers do not mind, so only those that fail wait. Each sandbox has its own ports.

@@ -45,9 +45,9 @@ func (s *Server) Start(ctx context.Context) error {
 	return err
 }
 
-// blocked is how long a system may block the port of a program that has ended. It does so
+// BlockTime is how long a system may block the port of a program that has ended. It does so
 // if the program has closed connections itself, and does not use SO_REUSEADDR.
-const blocked = time.Minute + 5*time.Second
+const BlockTime = time.Minute + 5*time.Second
 
 // dying is how long a killed program may have its port after it has lost its other marks.
 // Then nobody seems to hold the port.
@@ -68,7 +68,7 @@ func (s *Server) awaitPort(ctx context.Context) error {
 
 // listenSoon is listen that waits while the system blocks the port.
 func listenSoon(ctx context.Context, address string) (net.Listener, error) {
-	ctx, cancel := context.WithTimeout(ctx, blocked)
+	ctx, cancel := context.WithTimeout(ctx, BlockTime)
 	defer cancel()
 	for began := time.Now(); ; {
 		l, err := listen(ctx, address)
