@@ -18,6 +18,8 @@ func TestOpeningOf(t *testing.T) {
 		"\x16help":              proto.PlainText,
 		"\x16\x03":              proto.TLSHello,
 		"\x16\x03\x01\x02\x00":  proto.TLSHello,
+		"\x00\x03":              proto.TURNRequest,
+		"\x00\x03\x00\x58":      proto.TURNRequest, // and not UTF-16
 		"\xff":                  proto.PlainText,
 		"\xff\xfb\x1f\xff":      proto.Telnet, // WILL
 		"\xff\xfd\x03\xff":      proto.Telnet, // DO

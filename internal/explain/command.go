@@ -71,6 +71,8 @@ func unsupported(text []byte) string {
 	switch proto.OpeningOf(text) {
 	case proto.TLSHello:
 		return "this is the beginning of TLS; connect to the TLS port, or without TLS"
+	case proto.TURNRequest:
+		return "this is a browser's request for a relay of WebRTC; a web page may have sent it here"
 	case proto.Telnet:
 		return "telnet negotiates options here; use nc, or telnet with the port in quotes"
 	case proto.ByteOrderMark:

@@ -112,6 +112,7 @@ func (r *refused) Closed() {
 // hints tell an operator how to help users whose programs do not send plain lines.
 var hints = map[proto.Opening]string{
 	proto.TLSHello:      "TLS on a plain port: the chat over TLS is at --tls-listen",
+	proto.TURNRequest:   "WebRTC: a web page has sent its visitor's browser here, perhaps to send messages",
 	proto.Telnet:        "telnet negotiation: use nc, or connection type Raw in PuTTY",
 	proto.ByteOrderMark: "UTF-8 with a byte order mark: save or send the text without it",
 	proto.UTF16:         "UTF-16: send UTF-8; in PowerShell set $OutputEncoding",

@@ -192,20 +192,25 @@ func (s *Session) Depart() bool {
 	return ok
 }
 
-// Receive is [Life.Receive], but first looks at the first bytes of the stream. A TLS
-// client's hello may contain commands that somebody planted there, so none of it may
-// run (P-17). The hello need not end in a newline, so Receive does not wait for one.
+// Receive is [Life.Receive], but first looks at the first bytes of the stream. A web page
+// can plant commands in a browser's binary requests, so nothing in them may run (P-17).
+// They need not end in a newline, so Receive does not wait for one.
 func (s *Session) Receive(now time.Time, b []byte) {
-	switch {
-	case !s.feed(now, b):
-	case s.handled == 0 && proto.OpeningOf(s.lines.Head()) == proto.TLSHello:
-		s.stats.Lines[proto.Unsupported].Add(1)
-		s.Reply(proto.CmdUnsupported)
-		s.Drain(now, TLSHello)
-	default:
-		s.Proceed(now)
+	if !s.feed(now, b) {
+		return
 	}
+	if s.handled == 0 {
+		if reason, ok := refusedOpenings[proto.OpeningOf(s.lines.Head())]; ok {
+			s.stats.Lines[proto.Unsupported].Add(1)
+			s.Reply(proto.CmdUnsupported)
+			s.Drain(now, reason)
+			return
+		}
+	}
+	s.Proceed(now)
 }
+
+var refusedOpenings = map[proto.Opening]Reason{proto.TLSHello: TLSHello, proto.TURNRequest: TURNRequest}
 
 // Handle handles the next line, or the error that stands for it.
 func (s *Session) Handle(now time.Time, line []byte, err error) bool {

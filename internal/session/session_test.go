@@ -279,14 +279,15 @@ func TestLongHTTPRequest(t *testing.T) {
 	}
 }
 
-// Nothing in a TLS client's hello runs, and the client gets an answer.
+// Nothing in a browser's binary requests runs, and the browser gets an answer.
 //
 // Rules: P-17
-func TestTLSHello(t *testing.T) {
-	r := newRoom(t)
-	p := r.join()
-	p.expect("\x16\x03\x01\nlogin evil\n", "cmderr command not supported")
-	p.ends(session.Lingering, session.TLSHello)
+func TestBinaryRequests(t *testing.T) {
+	for head, reason := range map[string]session.Reason{"\x16\x03\x01": session.TLSHello, "\x00\x03": session.TURNRequest} {
+		p := newRoom(t).join()
+		p.expect(head+"\nlogin evil\n", "cmderr command not supported")
+		p.ends(session.Lingering, reason)
+	}
 }
 
 // later postpones the replies to these kinds of requests.

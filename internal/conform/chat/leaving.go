@@ -52,9 +52,9 @@ var leaving = []*conform.Check{
 	},
 	{
 		ID: "browser-refused", Rule: proto.P17, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
-		Title: "The server refuses requests from web browsers, over HTTP or TLS, and closes the connection",
-		Hint: "Look at a connection's first line. If it ends in HTTP/1.0 or HTTP/1.1, or begins with the bytes 0x16 0x03, answer with the error and " +
-			"close.",
+		Title: "The server refuses requests from web browsers, over HTTP, TLS or TURN, and closes the connection",
+		Hint: "Look at a connection's first line. If it ends in HTTP/1.0 or HTTP/1.1, answer with the error and close. " +
+			"Do the same if it begins with the bytes 0x16 0x03 or 0x00 0x03.",
 		Needs:      []string{"unknown-command"},
 		TestServer: browserRefused,
 	},
@@ -159,6 +159,11 @@ func browserRefused(t *conform.ServerT) {
 	secure.SendParts("\x16\x03")
 	secure.ExpectLine(notSupported)
 	secure.Ended()
+	relayed := t.Dial("opera")
+	t.Note("A request for a relay for WebRTC may contain commands as well.")
+	relayed.SendTogether("\x00\x03\x00\x20", "msg "+t.Text("forged"))
+	relayed.ExpectLine(notSupported)
+	relayed.Ended()
 	hearsNothing(t, bob, "it runs commands that a web page sends through a visitor's browser")
 	t.Note("Only the first line of a connection can be a browser's request.")
 	for _, line := range []string{"GET / HTTP/1.1", "\x16\x03dance"} {

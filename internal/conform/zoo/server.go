@@ -219,7 +219,7 @@ func (c *chat) converse(m *member) error {
 			return err
 		case c.diesAt(m, line, first):
 			m.lost = true
-		case first && isOfBrowser(line), c.has("sees-tls-in-any-line") && strings.HasPrefix(line, handshake):
+		case first && c.isOfBrowser(line), c.has("sees-tls-in-any-line") && strings.HasPrefix(line, handshake):
 			c.handle(m, func() string { return unsupported })
 			return io.EOF
 		default:
@@ -247,9 +247,9 @@ func (c *chat) diesAt(m *member, line string, first bool) bool {
 }
 
 // isOfBrowser reports whether a connection's first line comes from a web browser, over
-// HTTP or TLS (P-17).
-func isOfBrowser(line string) bool {
-	if strings.HasPrefix(line, handshake) {
+// HTTP, TLS or TURN (P-17).
+func (c *chat) isOfBrowser(line string) bool {
+	if beginsWith([]byte(line), refusedOpenings(c.flaws)) {
 		return true
 	}
 	line = trim(line)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 	"unicode/utf8"
@@ -16,8 +17,11 @@ const prompt = "> "
 // maxLine is the maximum length of a line (P-8).
 const maxLine = 16384
 
-// handshake is how TLS begins (P-17).
-const handshake = "\x16\x03"
+// How TLS begins, and a browser's request for a relay (P-17).
+const (
+	handshake = "\x16\x03"
+	allocate  = "\x00\x03"
+)
 
 var errTooLong = errors.New("line too long")
 
@@ -31,18 +35,19 @@ type lines struct {
 	buf      []byte
 	skipping bool // until the end of a long line
 	keepCR   bool
-	inRunes  bool // measures a complete line in characters
-	freeCR   bool // measures a complete line without its CR
-	mayBeTLS bool // until the end of the first line
+	inRunes  bool     // measures a complete line in characters
+	freeCR   bool     // measures a complete line without its CR
+	refused  []string // the beginnings that need no LF, until the end of the first line
 }
 
 func (l *lines) next() (string, error) {
 	for {
 		end := bytes.IndexByte(l.buf, '\n')
 		switch {
-		case l.isHandshake():
+		case beginsWith(l.buf, l.refused):
+			line := string(l.buf)
 			l.buf = nil
-			return handshake, nil
+			return line, nil
 		case end < 0 && len(l.buf) > maxLine:
 			l.buf = nil
 			if !l.skipping {
@@ -57,7 +62,7 @@ func (l *lines) next() (string, error) {
 			line := string(l.buf[:end])
 			l.buf = l.buf[end+1:]
 			skipped := l.skipping
-			l.skipping, l.mayBeTLS = false, false
+			l.skipping, l.refused = false, nil
 			if skipped {
 				continue
 			}
@@ -72,7 +77,17 @@ func (l *lines) next() (string, error) {
 	}
 }
 
-func (l *lines) isHandshake() bool { return l.mayBeTLS && bytes.HasPrefix(l.buf, []byte(handshake)) }
+// refusedOpenings returns the beginnings of a stream that a server with these flaws refuses.
+func refusedOpenings(f flaws) []string {
+	if f.has("obeys-webrtc") {
+		return []string{handshake}
+	}
+	return []string{handshake, allocate}
+}
+
+func beginsWith(b []byte, openings []string) bool {
+	return slices.ContainsFunc(openings, func(o string) bool { return bytes.HasPrefix(b, []byte(o)) })
+}
 
 func (l *lines) length(line string) int {
 	if l.freeCR {
@@ -103,7 +118,10 @@ func readSegment(conn net.Conn, size int) (string, error) {
 
 // linesOf returns the source of lines for a server with these flaws.
 func linesOf(conn net.Conn, f flaws) source {
-	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr"), mayBeTLS: !f.has("waits-for-a-tls-line")}
+	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr")}
+	if !f.has("waits-for-a-tls-line") {
+		l.refused = refusedOpenings(f)
+	}
 	switch {
 	case f.has("one-read-one-line"):
 		return oneRead(conn, 4096)

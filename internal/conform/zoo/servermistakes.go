@@ -115,6 +115,7 @@ var chatFlaws = []flaw{
 	{"ends-late", proto.P15, "ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"closes-at-once", proto.P15, "ends-in-order", "closes a connection without reading data on its way"},
 	{"waits-for-a-tls-line", proto.P17, "browser-refused", "refuses a TLS handshake only after a newline"},
+	{"obeys-webrtc", proto.P17, "browser-refused", "runs the commands in a browser's request for a relay"},
 	{"sees-tls-in-any-line", proto.P17, "browser-refused", "ends a connection if any line begins like a TLS handshake"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
