@@ -1,6 +1,7 @@
 package room
 
 import (
+	"math"
 	"weak"
 
 	"parley/internal/hub"
@@ -20,6 +21,7 @@ type Alone struct {
 	// waiting holds the blocks whose senders wait for the disk, in the order of
 	// publication.
 	waiting []publication
+	hurried bool // nobody waits for the disk any more
 }
 
 type publication struct {
@@ -88,7 +90,7 @@ func (r *Alone) publish(m *Member, a session.Ask) (reply session.Reply) {
 	first, stored, waits := r.history.Append(a.Block.Wire(), a.Block.Len())
 	a.Block.Place(first)
 	reply.N, reply.Stored = r.hub.Publish(m.in, a.Block), stored
-	if reply.Wait = waits && a.Stamped; reply.Wait {
+	if reply.Wait = waits && a.Stamped && !r.hurried; reply.Wait {
 		r.waiting = append(r.waiting, publication{first.ID, weak.Make(m)})
 	}
 	return reply
@@ -107,4 +109,11 @@ func (r *Alone) Settled(upTo int64, stored bool) {
 			}
 		}
 	})
+}
+
+// Hurry ends all waits for the disk, for good. A server that stops cannot keep the messages
+// behind those answers waiting (P-73). Any goroutine may call it.
+func (r *Alone) Hurry() {
+	r.out.Post(func() { r.hurried = true })
+	r.Settled(math.MaxInt64, false)
 }

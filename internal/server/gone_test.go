@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	_ "modernc.org/sqlite" // another program that uses the file
 )
@@ -177,4 +178,35 @@ func TestSenderStopsWaitingForTheDisk(t *testing.T) {
 	}
 	unlock()
 	other.until("search one", func(a string) bool { return a == "search 1" }) // the server has not given up the message
+}
+
+// A stop does not wait for a locked file, so the sender still gets what has waited behind its answer.
+//
+// Rules: P-73, X-4
+func TestStopWhileASenderWaitsForTheDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("NOT RUN: it waits for 3 s")
+	}
+	t.Parallel()
+	opts := options()
+	opts.History = filepath.Join(t.TempDir(), "said.db")
+	srv, addrs := start(t, opts)
+	other, sender := join(t, addrs["chat"]), join(t, addrs["chat"])
+	other.expect("login other", "loginok")
+	sender.expect("stamp", "modeok")
+	sender.expect("login sender", "loginok")
+	unlock := lockFile(t, opts.History)
+	defer unlock()
+	sender.send("msg one\n")
+	other.line()
+	other.expect("privmsg sender two", "msgok 1")
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // less than a sender waits
+	defer cancel()
+	ended := make(chan error, 1)
+	go func() { ended <- srv.Shutdown(ctx) }()
+	if answer, private := sender.line(), sender.line(); !strings.HasPrefix(answer, "msgok 1 0 ") || !strings.HasSuffix(private, " two") {
+		t.Errorf("got %q and %q", answer, private)
+	}
+	unlock()
+	<-ended
 }

@@ -222,9 +222,11 @@ func (s *Server) openCluster(opts Options) (err error) {
 	return nil
 }
 
-// partRoom leaves the cluster, so that no session waits for other nodes.
+// partRoom ends the waits of sessions for the disk or for other nodes.
 func (s *Server) partRoom() {
-	if s.cluster != nil {
+	if alone, ok := s.room.(*room.Alone); ok {
+		alone.Hurry()
+	} else if s.cluster != nil {
 		s.cluster.Disconnect()
 	}
 }
@@ -355,7 +357,7 @@ func (s *Server) Start() {
 // Ping returns when the loop has had a turn. If the server is stuck, it does not return.
 func (s *Server) Ping() { s.loop.Do(func() {}) }
 
-// partTime is how long a stopping node waits for other nodes.
+// partTime is how long a stopping server waits for the disk or for other nodes.
 const partTime = 3 * time.Second
 
 // Shutdown stops the server in order (P-73). It refuses new connections, answers all
@@ -369,7 +371,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Unlock()
 	s.closeServices(s.admin)
 	s.end(peer.Stop)
-	// Sessions may wait for NATS longer than a stop may take.
+	// Sessions may wait for the disk or for NATS longer than a stop may take.
 	defer time.AfterFunc(partTime, s.partRoom).Stop()
 	done := make(chan struct{})
 	go func() {
