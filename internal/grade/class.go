@@ -41,13 +41,23 @@ type Step struct {
 	Name   string `json:"step"`
 	Points int    `json:"points"` // the maximum
 
-	number int
-	worth  int // the points of its checks
-	least  int // a check has at least so many points: 1 if the course has chosen the step's points
+	number  int
+	weights map[string]int // of its checks, by ID
+	worth   int            // their sum
 }
 
-// weigh returns the points of a check in this step. Optional checks have 0 by default.
-func (s *Step) weigh(points int) int { return max(points, s.least) }
+// add adds a check. If the course has chosen the step's points, optional checks count too. Those of
+// a server's sync mode never do, because the assignment does not suggest it.
+func (s *Step) add(c *conform.Check, chosen bool) {
+	weight := c.Points
+	if chosen && (c.Target != conform.Server || !slices.Contains(syncRules, c.Rule)) {
+		weight = max(weight, 1)
+	}
+	s.weights[c.ID] = weight
+	s.worth += weight
+}
+
+var syncRules = []proto.Rule{proto.P41, proto.P42, proto.P53, proto.P54}
 
 // Student has the grades of one submission.
 type Student struct {
@@ -170,12 +180,10 @@ func newPart(name conform.Target, setting *course.Part) (Part, error) {
 		i := slices.IndexFunc(part.Steps, func(s Step) bool { return s.number == c.Step })
 		if i < 0 {
 			i = len(part.Steps)
-			part.Steps = append(part.Steps, Step{Name: course.StepName(c.Step), number: c.Step})
-			if _, chosen := setting.Points[part.Steps[i].Name]; chosen {
-				part.Steps[i].least = 1
-			}
+			part.Steps = append(part.Steps, Step{Name: course.StepName(c.Step), number: c.Step, weights: make(map[string]int)})
 		}
-		part.Steps[i].worth += part.Steps[i].weigh(c.Points)
+		_, chosen := setting.Points[part.Steps[i].Name]
+		part.Steps[i].add(c, chosen)
 	}
 	slices.SortFunc(part.Steps, func(a, b Step) int { return cmp.Compare(a.number, b.number) })
 	for i := range part.Steps {
@@ -203,7 +211,6 @@ type (
 		Rule    proto.Rule     `json:"rule"`
 		Title   string         `json:"title"`
 		Step    int            `json:"step"`
-		Points  int            `json:"points"`
 		Excused bool           `json:"excused"`
 		Status  conform.Status `json:"status"`
 		Kind    conform.Kind   `json:"kind"`
@@ -238,21 +245,16 @@ func (g *Grade) read(part *Part, file string) {
 }
 
 // reached returns the points for a step. If the course has its own points for it, they are
-// rounded down, so only a step without a failure has all of them. Of the optional step, only
-// the parts count that the program has.
+// rounded down, so only a step without a failure has all of them. In the optional step, a
+// missing part earns nothing.
 func (s *Step) reached(results []checkResult) int {
-	sum, worth := 0, s.worth
+	sum := 0
 	for _, r := range results {
-		points := s.weigh(r.Points)
-		switch {
-		case r.Step != s.number:
-		case r.Excused && s.number == conform.ExtraStep:
-			worth -= points
-		case r.Excused || r.Status == conform.Passed || r.Status == conform.Remark:
-			sum += points
+		if r.Status == conform.Passed || r.Status == conform.Remark || r.Excused && s.number != conform.ExtraStep {
+			sum += s.weights[r.ID]
 		}
 	}
-	return sum * s.Points / max(worth, 1)
+	return sum * s.Points / max(s.worth, 1)
 }
 
 // mistakes says why a step does not have all points: a line for each failed check, and one

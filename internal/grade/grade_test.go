@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -204,10 +205,38 @@ func TestExtraPoints(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []int{10, 0, 10} {
+	for i, want := range []int{10, 0, 7} {
 		if steps := class.Students[i].Grades[0].Steps; steps[len(steps)-1] != want {
 			t.Errorf("%s got %v, want %d for the optional parts", class.Students[i].Name, steps, want)
 		}
+	}
+}
+
+// A server gets more for each optional part, and all points without sync mode.
+func TestExtraPointsOfServers(t *testing.T) {
+	opts, _ := options(t)
+	opts.Course.Parts = []conform.Target{conform.Server}
+	opts.Course.Server.Step, opts.Course.Server.Points = 0, map[string]int{course.Extra: 12}
+	for name, missing := range map[string]string{"a": "sync|inbox|switch", "b": "sync|inbox|switch|joke", "c": "sync|inbox|switch|joke|spam"} {
+		var results []map[string]any
+		for _, c := range catalog.For(conform.Server) {
+			excused := c.Step == conform.ExtraStep && regexp.MustCompile(missing).MatchString(c.ID)
+			status := map[bool]conform.Status{false: conform.Passed, true: conform.Skipped}[excused]
+			results = append(results, map[string]any{"id": c.ID, "step": c.Step, "status": status, "excused": excused})
+		}
+		text, _ := json.Marshal(map[string]any{"verdict": "passed", "results": results})
+		submit(t, opts.Folder+"/"+name, "project.toml", strings.Replace(runs, "client", "server", 1), "report.json", string(text))
+	}
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []int
+	for _, s := range class.Students {
+		got = append(got, s.Grades[0].Steps[len(s.Grades[0].Steps)-1])
+	}
+	if got[0] != 12 || got[1] >= got[0] || got[2] >= got[1] {
+		t.Errorf("with all parts, without the joke, and without the filter too: %v", got)
 	}
 }
 
