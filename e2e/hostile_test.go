@@ -227,6 +227,9 @@ func TestManyLongTexts(t *testing.T) {
 	}
 	tb.run(`document.querySelector("#log .text button").click()`)
 	tb.wait(fmt.Sprintf(`%s[0] === %s && document.querySelector("#log a").href === %[2]s`, texts, quote(link)))
+	// A message that comes alone gets no more, or a new width would take seconds.
+	c.request("privmsg alice "+link, "msgok")
+	tb.wait(fmt.Sprintf(`%s[400] === %s`, texts, quote(link[:498]+"Show all")))
 }
 
 // TestManyMessages reads a long conversation in both directions. The page draws only a part of

@@ -39,7 +39,7 @@ export function pieces(text, visible = text.length) {
 const folded = 1000;
 
 /**
- * Long texts that appear at once share this many characters, but each gets minFolded.
+ * Long texts in one view share this many characters, but each gets minFolded.
  * A browser takes seconds to lay out a million letters that alternate between two scripts.
  */
 const foldedTogether = 200_000;
@@ -53,14 +53,22 @@ const foldedRare = 10_000;
 const minRare = 10;
 
 /**
+ * Returns how many characters each long text gets among these texts.
+ * @param {string[]} texts
+ */
+export function shareOf(texts) {
+  const long = texts.filter((text) => text.length > minFolded);
+  return Math.max(minFolded, Math.min(folded, Math.floor(foldedTogether / long.length)));
+}
+
+/**
  * Returns how many characters are visible of each of the texts that appear at once. Every view
  * of messages must ask, or the messages of one sender can freeze the page.
  * @param {string[]} texts exactly as the view shows them
  * @param {number} [most] characters of each
  */
 export function visibleOf(texts, most = folded) {
-  const long = texts.filter((text) => text.length > minFolded);
-  const share = Math.max(minFolded, Math.min(most, Math.floor(foldedTogether / long.length)));
+  const share = Math.min(most, shareOf(texts));
   const letters = texts.map((text) => new Set(text.slice(0, share).replace(/[\t -~]+/g, "")));
   const seen = new Set();
   const rare = new Set();
