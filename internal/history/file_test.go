@@ -173,6 +173,25 @@ func TestOverwrittenWhileRunning(t *testing.T) {
 	}
 }
 
+// Programs such as shred write over a file without emptying it.
+//
+// Rules: X-4
+func TestShreddedWhileRunning(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("elsewhere the file must not be opened for a look")
+	}
+	file := stored(t, "one")
+	m := open(t, history.Options{File: file})
+	over, err := os.OpenFile(file, os.O_WRONLY, 0)
+	must(t, err)
+	defer over.Close()
+	_, err = over.WriteString(strings.Repeat("\xff", 100))
+	must(t, err)
+	if d := m.h.Disk(); m.say("lost").Stored() || d.Err == nil {
+		t.Errorf("kept, or %v", d.Err)
+	}
+}
+
 // The header of a copy need not look older than that of the file: SQLite seldom counts a change.
 //
 // Rules: X-4

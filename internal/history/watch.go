@@ -112,6 +112,9 @@ type contents struct {
 	emptied bool   // the damage is certain, and not only what the header suggests
 }
 
+// sqliteMagic begins every database.
+const sqliteMagic = "SQLite format 3\x00"
+
 // isDamaged reports whether somebody has truncated or overwritten the file or its log of changes,
 // now or before.
 //
@@ -132,7 +135,8 @@ func (l *Log) isDamaged() bool {
 	isShort := size < c.size && (err != nil || size < int64(page)*int64(pages))
 	logOK := !beginsWithHole(l.file.log)
 	c.emptied = !c.mark.isIntact() || c.logOK && !logOK
-	c.damaged = c.emptied || isShort || changes < c.changes
+	isForeign := err == nil && string(header[:len(sqliteMagic)]) != sqliteMagic
+	c.damaged = c.emptied || isShort || isForeign || changes < c.changes
 	c.size, c.changes, c.logOK = size, changes, logOK
 	return c.damaged
 }
