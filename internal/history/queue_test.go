@@ -173,8 +173,14 @@ func TestSendersStopWaitingForALockedFile(t *testing.T) {
 		if got := overdue.Load(); got != first.ID {
 			t.Errorf("overdue up to %d, want %d", got, first.ID)
 		}
+		if m.h.Disk().Err == nil { // a disk that hangs shows in no other way
+			t.Error("the wait is not reported")
+		}
 		unlock()
-		if m.h.Close(t.Context()); m.h.Disk().Stored != 2 {
+		if !m.say("three").Stored() || m.h.Disk().Err != nil {
+			t.Errorf("afterwards: %v", m.h.Disk().Err)
+		}
+		if m.h.Close(t.Context()); m.h.Disk().Stored != 3 {
 			t.Errorf("%+v", m.h.Disk())
 		}
 	})

@@ -28,8 +28,8 @@ const (
 	retryEvery = time.Second
 )
 
-// errSlow is why messages are not stored although the disk works.
-var errSlow = errors.New("the disk is too slow: too much waits for it")
+// errSlow is why messages are not stored although no write has failed.
+var errSlow = errors.New("the disk is too slow, or another program has locked the file")
 
 // enqueue adds a batch to the queue if there is room. The lock is held.
 func (l *Log) enqueue(b *batch) {
@@ -79,7 +79,7 @@ func (l *Log) reportOverdue() {
 	})
 }
 
-// overdue returns the newest ID that has waited for this time, or 0.
+// overdue returns the newest ID that has waited for this time, or 0. It notes such a wait as a failure.
 func (l *Log) overdue(wait time.Duration) (upTo int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -88,6 +88,9 @@ func (l *Log) overdue(wait time.Duration) (upTo int64) {
 			break
 		}
 		upTo = b.last()
+	}
+	if upTo > 0 && l.disk.Err == nil {
+		l.note(errSlow)
 	}
 	return upTo
 }
