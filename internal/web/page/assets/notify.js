@@ -17,7 +17,7 @@ const supported = "Notification" in window && isSecureContext;
 const firstPause = 1000;
 const longestPause = 60_000;
 
-/** Notifications in one round, for the newest conversations. Strangers can start any number of them. */
+/** Notifications in one round, for the newest private conversations. Strangers can start any number of them. */
 const maxPerRound = 3;
 
 export class Notifier {
@@ -75,7 +75,8 @@ export class Notifier {
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;
     setTimeout(() => this.#round(Math.min(2 * pause, longestPause)), pause);
-    for (const [c, m] of unread.slice(-maxPerRound)) this.#show(c, m);
+    const newest = unread.filter(([c]) => c.name).slice(-maxPerRound);
+    for (const [c, m] of [...unread.filter(([c]) => !c.name), ...newest]) this.#show(c, m);
   }
 
   /**
