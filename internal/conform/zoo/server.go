@@ -103,7 +103,7 @@ func (c *chat) serve(conn net.Conn) error {
 	var writer sync.WaitGroup
 	writer.Go(func() { m.out.write(conn) })
 	err := c.converse(m)
-	if c.has("names-free-late") {
+	if c.has("names-free-late") || c.has("sync-names-free-late") && m.synced {
 		pause(late)
 	}
 	switch {

@@ -48,6 +48,7 @@ var chatFlaws = []flaw{
 	{"logs-in-once", proto.P22, "rename", "refuses a second login"},
 	{"names-stay-taken", proto.P11, "name-free-after-close", "never releases a name"},
 	{"ghost-after-reset", proto.P11, "users-gone-after-reset", "does not remove a client whose connection was reset"},
+	{"sync-names-free-late", proto.P11, "name-free-in-sync-mode", "releases the name of a client in sync mode more than two seconds late"},
 	{"names-free-late", proto.P11, "name-free-after-close", "releases a name more than two seconds after its connection has closed"},
 	{"two-winners", proto.P26, "name-race", "checks whether a name is free and takes it in two steps, without a lock"},
 
