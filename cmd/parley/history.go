@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -83,6 +84,7 @@ func (find messages) writeJSON(out io.Writer) error {
 
 func newHistoryErase(w world) *cobra.Command {
 	var user string
+	var force bool
 	cmd := &cobra.Command{
 		Use:     "erase FILE --user NAME",
 		Short:   "Erase all messages of a user",
@@ -93,6 +95,12 @@ func newHistoryErase(w world) *cobra.Command {
 				return usagef("--user is missing; name the user whose messages to erase")
 			}
 			removed, err := history.Erase(cmd.Context(), args[0], user)
+			if errors.Is(err, history.ErrWouldDelay) {
+				if !force {
+					return fmt.Errorf("%w; erase again with --force, or after you have stopped the server", err)
+				}
+				err = history.Scrub(cmd.Context(), args[0])
+			}
 			if err != nil {
 				return err
 			}
@@ -101,5 +109,6 @@ func newHistoryErase(w world) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&user, "user", "", "`name` under which the messages were sent")
+	cmd.Flags().BoolVar(&force, "force", false, "rewrite a large search index although senders with stamps must wait for it")
 	return cmd
 }

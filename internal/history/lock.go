@@ -78,6 +78,15 @@ func (f *file) lockLog() error {
 	return tryLock(f.log)
 }
 
+// isServed reports whether a server uses a file, which this program must not have open.
+func isServed(name string) bool {
+	l, err := newLock(name)
+	if err == nil {
+		l.release()
+	}
+	return errors.Is(err, ErrInUse)
+}
+
 // isHeld reports whether a server has locked one of the [parts] of a history file.
 func isHeld(name, part string) bool {
 	if lockByName {

@@ -41,28 +41,60 @@ func Search(ctx context.Context, name, words string, each func(Message) error) e
 	})
 }
 
-// Erase removes all messages of a sender from a file and returns their number. A server may
-// use the file meanwhile: it forgets them before it answers the next history, and its senders
-// hardly wait.
+// ErrWouldDelay means that [Erase] has left the words of its messages in the index.
+var ErrWouldDelay = errors.New("the messages are erased, but their words are still in the search index, " +
+	"because rewriting it would delay the server's senders")
+
+// Erase removes all messages of a sender from a file, returns their number, and calls [Scrub]. A
+// server may use the file meanwhile: it forgets them before it answers the next history, and its
+// senders hardly wait. If they would have to, the error is [ErrWouldDelay].
 func Erase(ctx context.Context, name, sender string) (removed int64, err error) {
+	var pages int
 	err = changing(name, func(f *file) error {
 		err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
 			erased, err := removeSome(tx, "sender = ?1", "erasures = erasures + 1", sender)
 			removed += erased
 			return erased > 0, err
 		})
+		if err == nil {
+			err = f.awaitEmptyLog(ctx) // or the whole new index would pile up there while another program reads
+		}
 		if err != nil {
 			return err
 		}
-		return f.scrub(ctx)
+		return f.read.QueryRowContext(ctx, longestWord).Scan(&pages)
 	})
-	if err != nil {
+	switch {
+	case err != nil:
 		return removed, err
+	case pages > wordPages && isServed(name):
+		return removed, ErrWouldDelay
+	}
+	return removed, Scrub(ctx, name)
+}
+
+// longestWord estimates how many pages of the index its most frequent word fills. FTS5 merges those in
+// one change. Its table word_idx has the pages on which a word begins, and the IDs in word_data have
+// the number of a segment above bit 37 (sqlite.org/fts5.html, section 9).
+const longestWord = `WITH
+	begins (segment, page) AS (SELECT segid, pgno >> 1 FROM word_idx),
+	lengths (segment, pages) AS (SELECT segment, coalesce(lead(page) OVER (PARTITION BY segment ORDER BY page),
+		(SELECT max(id) FROM word_data WHERE id < (segment << 37) + (1 << 31)) - (segment << 37)) - page FROM begins)
+	SELECT coalesce(sum(pages), 0) FROM (SELECT max(pages) AS pages FROM lengths GROUP BY segment)`
+
+// wordPages is how many pages of one word FTS5 merges in about 50 ms.
+const wordPages = 128
+
+// Scrub overwrites what is left of erased messages. The senders of a server wait while it rewrites
+// a frequent word of the index.
+func Scrub(ctx context.Context, name string) error {
+	if err := changing(name, func(f *file) error { return f.rewriteIndex(ctx) }); err != nil {
+		return err
 	}
 	if err := vacuum(ctx, name); err != nil && !errors.Is(err, ErrInUse) {
-		return removed, fmt.Errorf("history file %s: the messages are erased, but gaps in the file may still have pieces of them: %w", name, err)
+		return fmt.Errorf("history file %s: the messages are erased, but gaps in the file may still have pieces of them: %w", name, err)
 	}
-	return removed, nil
+	return nil
 }
 
 // vacuum rewrites all pages, because gaps in them can still have what once was there. Senders would
@@ -150,13 +182,9 @@ func merge(tx *sql.Tx) (more bool, err error) {
 	return after-before >= mergePages, err
 }
 
-// scrub overwrites the rest of erased messages. Their words stay in the index until all
-// of it has been merged, and their texts in SQLite's log until that is empty.
-func (f *file) scrub(ctx context.Context) error {
-	// While another program reads, the whole new index would pile up in the log.
-	if err := f.awaitEmptyLog(ctx); err != nil {
-		return err
-	}
+// rewriteIndex merges all of the index, because only that drops the words of erased messages. Then it
+// empties SQLite's log, which has old pages.
+func (f *file) rewriteIndex(ctx context.Context) error {
 	// Without it, FTS5 leaves an index in three parts as it is, with the work half done.
 	if err := f.setIndex(ctx, "usermerge", 2); err != nil {
 		return err

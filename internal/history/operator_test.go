@@ -104,3 +104,30 @@ func TestEraseRewritesAFileWithoutAServer(t *testing.T) {
 		t.Errorf("%d bytes, and %d before: %v", after.Size(), before.Size(), err)
 	}
 }
+
+// SQLite rewrites all entries of a word in one change. If senders would notice that, the operator decides.
+func TestEraseDelaysNoSender(t *testing.T) {
+	original := stored(t, "a secret")
+	edit(t, original, `PRAGMA secure_delete = ON;
+		WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 80)
+		INSERT INTO message SELECT i, 0, 'bob', ? FROM n`, strings.Repeat("a ", 8000))
+	hasSecret := func(file string) bool {
+		content, err := os.ReadFile(file)
+		must(t, err)
+		return strings.Contains(string(content), "secret")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		file := copyOf(t, original)
+		if _, err := history.Erase(t.Context(), file, "alice"); err != nil || hasSecret(file) {
+			t.Errorf("without a server, the secret is left, or %v", err)
+		}
+		file = copyOf(t, original)
+		open(t, history.Options{File: file})
+		if n, err := history.Erase(t.Context(), file, "alice"); n != 1 || !errors.Is(err, history.ErrWouldDelay) {
+			t.Errorf("with a server: erased %d: %v", n, err)
+		}
+		if err := history.Scrub(t.Context(), file); err != nil || hasSecret(file) {
+			t.Errorf("after Scrub, the secret is left, or %v", err)
+		}
+	})
+}
