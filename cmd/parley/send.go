@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"parley/internal/chat/uplink"
+	"parley/proto"
 )
 
 func newSend(w world) *cobra.Command {
@@ -65,7 +66,10 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			if !more {
 				return lines.Err()
 			}
-			u.Send(&uplink.Request{Command: uplink.Message(to, lines.Text()), Patient: true})
+			if proto.OpeningOf(lines.Bytes()) == proto.UTF16 {
+				return errors.New("the input is UTF-16; send UTF-8, in PowerShell by setting $OutputEncoding")
+			}
+			u.Send(&uplink.Request{Command: uplink.Message(to, lineOf(lines)), Patient: true})
 		case event := <-u.Events():
 			status, _ := event.(uplink.Status)
 			switch answer, answered := event.(uplink.Answer); {
@@ -84,9 +88,12 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 // scanText advances to the next line that is not blank.
 func scanText(lines *bufio.Scanner) bool {
 	for lines.Scan() {
-		if strings.TrimSpace(lines.Text()) != "" {
+		if strings.TrimSpace(lineOf(lines)) != "" {
 			return true
 		}
 	}
 	return false
 }
+
+// lineOf returns the present line without the byte order mark that Windows puts before a text.
+func lineOf(lines *bufio.Scanner) string { return strings.TrimPrefix(lines.Text(), "\ufeff") }
