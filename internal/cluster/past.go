@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"math"
 
 	"parley/internal/history"
@@ -52,6 +53,9 @@ func (p *past) read(from, to uint64, after, before int64) (next uint64, err erro
 	entries, err := ask(p.ctx, p.link, func(ctx context.Context) ([]Entry, error) {
 		return p.link.nats.Read(ctx, from, int(to-from+1))
 	})
+	if err != nil && errors.Is(p.ctx.Err(), context.DeadlineExceeded) {
+		err = errors.New("NATS has not sent the old messages in time")
+	}
 	if err != nil || len(entries) == 0 {
 		return to + 1, err
 	}
