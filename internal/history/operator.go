@@ -41,9 +41,9 @@ func Search(ctx context.Context, name, words string, each func(Message) error) e
 	})
 }
 
-// ErrWouldDelay means that [Erase] has left the words of its messages in the index.
-var ErrWouldDelay = errors.New("the messages are erased, but their words are still in the search index, " +
-	"because rewriting it would delay the server's senders")
+// ErrWouldDelay means that [Erase] has left words in the index.
+var ErrWouldDelay = errors.New("the messages are erased, but their words are still in the search index; " +
+	"rewriting it would delay the server's senders")
 
 // Erase removes all messages of a sender from a file, returns their number, and calls [Scrub]. A
 // server may use the file meanwhile: it forgets them before it answers the next history, and its
@@ -74,8 +74,8 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 }
 
 // longestWord estimates how many pages of the index its most frequent word fills. FTS5 merges those in
-// one change. Its table word_idx has the pages on which a word begins, and the IDs in word_data have
-// the number of a segment above bit 37 (sqlite.org/fts5.html, section 9).
+// one change. Its table word_idx has the pages on which a word begins. The IDs in word_data have
+// the number of a segment from bit 37 on (sqlite.org/fts5.html, "FTS5 Data Structures").
 const longestWord = `WITH
 	begins (segment, page) AS (SELECT segid, pgno >> 1 FROM word_idx),
 	lengths (segment, pages) AS (SELECT segment, coalesce(lead(page) OVER (PARTITION BY segment ORDER BY page),
