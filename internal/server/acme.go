@@ -57,11 +57,12 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 		Cache: autocert.DirCache(a.Cache), Client: &acme.Client{DirectoryURL: a.Directory},
 	}
 	challenge := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{acme.ALPNProto}, GetCertificate: manager.GetCertificate}
+	check := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if slices.Equal(hello.SupportedProtos, challenge.NextProtos) {
-			return challenge, nil
+		if _, err := check(hello); err != nil || !slices.Equal(hello.SupportedProtos, challenge.NextProtos) {
+			return config, err
 		}
-		return config, nil
+		return challenge, nil
 	}
 	c.follow = func(ctx context.Context) {
 		for c.obtain(ctx, manager, a.Host) {

@@ -38,10 +38,17 @@ func (c *certificate) useFiles(certFile, keyFile string) error {
 	return c.load()
 }
 
-// config returns the TLS settings for listeners.
+// maxHello is the maximum size of a client's hello, and of the rest of its handshake. Browsers send
+// about 2 KiB. Long lists in a hello take 13 times their size in memory until the handshake ends (P-74).
+const maxHello = 4 << 10
+
+// config returns the TLS settings for listeners, whose connections are a [wire.Patient].
 func (c *certificate) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
+		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			return nil, hello.Conn.(interface{ Restrict(n int) error }).Restrict(maxHello)
+		},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			if c.current.Load() == nil {
 				return nil, errors.New("the authority has not issued a certificate yet")

@@ -295,11 +295,13 @@ func TestLongHandshake(t *testing.T) {
 	opts.TLSListen, opts.Web = "127.0.0.1:0", "127.0.0.1:0"
 	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
 	_, addrs := start(t, opts)
-	long := &tls.Config{InsecureSkipVerify: true, NextProtos: slices.Repeat([]string{strings.Repeat("x", 200)}, 200)}
-	for _, service := range []string{"tls", "web"} {
-		if c, err := tls.Dial("tcp", addrs[service], long); err == nil {
-			c.Close()
-			t.Errorf("%s takes a hello of 40 KB", service)
+	for _, names := range []int{2000, 20_000} {
+		long := &tls.Config{InsecureSkipVerify: true, NextProtos: slices.Repeat([]string{"x"}, names)}
+		for _, service := range []string{"tls", "web"} {
+			if c, err := tls.Dial("tcp", addrs[service], long); err == nil {
+				c.Close()
+				t.Errorf("%s takes a hello with %d protocols", service, names)
+			}
 		}
 	}
 	usual := &tls.Config{InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}

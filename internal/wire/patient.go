@@ -53,6 +53,15 @@ func (p *Patient) Read(b []byte) (int, error) {
 
 var errMaxRead = errors.New("the peer sends a handshake or a request that is too long")
 
+// Restrict returns an error if more than n bytes were read since the read deadline was set. Otherwise
+// it allows only n more, until that is set again. MaxRead must be larger.
+func (p *Patient) Restrict(n int) error {
+	if p.read.Swap(int64(p.MaxRead-n)) > int64(n) {
+		return errMaxRead
+	}
+	return nil
+}
+
 // SetReadDeadline also allows another MaxRead bytes.
 func (p *Patient) SetReadDeadline(t time.Time) error {
 	p.read.Store(0)
