@@ -41,7 +41,7 @@ func Search(ctx context.Context, name, words string, each func(Message) error) e
 	})
 }
 
-// ErrWouldDelay means that [Erase] has left words in the index.
+// ErrWouldDelay comes from [Erase].
 var ErrWouldDelay = errors.New("the messages are erased, but their words are still in the search index; " +
 	"rewriting it would delay the server's senders")
 

@@ -42,12 +42,20 @@ func (c *certificate) useFiles(certFile, keyFile string) error {
 // about 2 KiB. Long lists in a hello take 13 times their size in memory until the handshake ends (P-74).
 const maxHello = 4 << 10
 
-// config returns the TLS settings for listeners, whose connections are a [wire.Patient].
+// clientOf returns the connection on which a hello has arrived.
+func clientOf(hello *tls.ClientHelloInfo) *wire.Patient {
+	if v, ok := hello.Conn.(*visitor); ok {
+		return v.Patient
+	}
+	return hello.Conn.(*wire.Patient)
+}
+
+// config returns the TLS settings for listeners.
 func (c *certificate) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			return nil, hello.Conn.(interface{ Restrict(n int) error }).Restrict(maxHello)
+			return nil, clientOf(hello).Restrict(maxHello)
 		},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			if c.current.Load() == nil {
@@ -55,7 +63,7 @@ func (c *certificate) config() *tls.Config {
 			}
 			pair := *c.current.Load()
 			key := pair.PrivateKey.(crypto.Signer) // no source has others
-			pair.PrivateKey = wire.Signer{Signer: key, Handshake: hello.Context(), Places: c.signing}
+			pair.PrivateKey = wire.Signer{Signer: key, Handshake: hello.Context(), HungUp: clientOf(hello).HungUp, Places: c.signing}
 			return &pair, nil
 		},
 	}

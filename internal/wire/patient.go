@@ -133,12 +133,25 @@ func (p *Patient) SetDeadline(t time.Time) error {
 
 // Close calls BeforeClose, and closes the connection.
 func (p *Patient) Close() error {
-	if socket, ok := p.Conn.(syscall.Conn); ok && p.BeforeClose != nil {
-		if raw, err := socket.SyscallConn(); err == nil {
-			p.closing.Do(func() { _ = raw.Control(p.BeforeClose) })
-		}
+	if p.BeforeClose != nil {
+		p.closing.Do(func() { p.control(p.BeforeClose) })
 	}
 	return p.Conn.Close()
+}
+
+// HungUp reports whether the peer has ended its stream. Only Linux tells that without a read.
+func (p *Patient) HungUp() (ended bool) {
+	p.control(func(fd uintptr) { ended = hungUp(fd) })
+	return ended
+}
+
+// control calls f with the socket, if there is one and it is open.
+func (p *Patient) control(f func(fd uintptr)) {
+	if socket, ok := p.Conn.(syscall.Conn); ok {
+		if raw, err := socket.SyscallConn(); err == nil {
+			_ = raw.Control(f)
+		}
+	}
 }
 
 // CloseWrite sends EOF if the connection supports a half-close.

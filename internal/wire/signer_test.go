@@ -34,7 +34,7 @@ func (b *busy) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
 func TestSignaturesLeaveProcessors(t *testing.T) {
 	key := new(busy)
 	handshake, end := context.WithCancel(t.Context())
-	s := wire.Signer{Signer: key, Handshake: handshake, Places: wire.SignerPlaces()}
+	s := wire.Signer{Signer: key, Handshake: handshake, HungUp: func() bool { return false }, Places: wire.SignerPlaces()}
 	var all sync.WaitGroup
 	for range 100 {
 		all.Go(func() { _, _ = s.Sign(nil, nil, nil) }) // never fails

@@ -25,3 +25,9 @@ func Vanished(fd int, silence time.Duration) bool {
 	heard := time.Duration(min(info.Last_ack_recv, info.Last_data_recv)) * time.Millisecond
 	return heard >= silence
 }
+
+// hungUp reports whether the peer has sent FIN or a reset, perhaps behind unread input.
+func hungUp(fd uintptr) bool {
+	ready, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
+	return ready > 0
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -108,4 +109,35 @@ func TestKernelKeepsLittleForASilentReader(t *testing.T) {
 		t.Errorf("the kernel took %d bytes", taken)
 	}
 	t.Logf("the kernel took %d bytes", taken)
+}
+
+// Nothing is signed for a client that has closed its connection, although its last bytes are unread.
+func TestNoSignatureAfterAClose(t *testing.T) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	client, err := net.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	nc, err := ln.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	p := &wire.Patient{Conn: nc}
+	s := wire.Signer{Signer: new(busy), Handshake: t.Context(), HungUp: p.HungUp, Places: wire.SignerPlaces()}
+	_, _ = client.Write([]byte("unread"))
+	if _, err := s.Sign(nil, nil, nil); err != nil {
+		t.Errorf("before the close: %v", err)
+	}
+	client.Close()
+	for !p.HungUp() {
+		runtime.Gosched()
+	}
+	if _, err := s.Sign(nil, nil, nil); err == nil {
+		t.Error("signed after the close")
+	}
 }
