@@ -304,7 +304,7 @@ func (s *Session) joke(time.Time, proto.Command) Answer {
 // sync and async switch the mode at exactly this point of the stream (P-42).
 func (s *Session) sync(time.Time, proto.Command) Answer {
 	s.inSync = true
-	s.out.hearNoMore()
+	s.out.hearNoMore(false)
 	return say(proto.ModeOK)
 }
 

@@ -437,7 +437,7 @@ func (l *Life) leave() {
 	if !l.leaving {
 		l.leaving = true
 		if !l.stopping { // after a stop, nobody gets newer messages
-			l.out.hearNoMore()
+			l.out.hearNoMore(true)
 		}
 		l.left = l.locked || l.handler.Depart()
 	}

@@ -21,10 +21,11 @@ type outbox struct {
 
 // entry is one piece of the stream: whole lines that must not change.
 type entry struct {
-	bytes []byte
-	place *promise // if not nil, bytes has at most the answer's beginning, and nothing behind it is sent
-	own   int32    // bytes of memory released with it
-	kind  entryKind
+	bytes  []byte
+	place  *promise // if not nil, bytes has at most the answer's beginning, and nothing behind it is sent
+	own    int32    // bytes of memory released with it
+	kind   entryKind
+	public bool // its array may be much larger, and has messages for all outboxes
 }
 
 // entryKind tells where the lines of an entry come from.
@@ -71,13 +72,13 @@ func (p *promise) appendAnswer(dst []byte, stored bool) []byte {
 func owned(lines []byte) entry { return entry{bytes: lines, own: int32(cap(lines))} }
 
 func (o *outbox) push(e entry, l *Limits) {
-	if e.kind == foreign && o.places > 0 {
+	if e.public = e.kind == foreign && e.own == 0; e.kind == foreign && o.places > 0 {
 		e.kind, e.own = behind, int32(len(e.bytes))
 	}
 	if o.dropped || o.lengthen(e) {
 		return
 	}
-	o.heard = o.heard || e.kind == foreign && e.own == 0
+	o.heard = o.heard || e.public
 	before := o.queue.size()
 	o.queue.push(e)
 	o.held += o.queue.size() - before + int(e.own)
@@ -118,23 +119,23 @@ func (o *outbox) lengthen(e entry) bool {
 }
 
 // hearNoMore is for a peer that gets no newer messages. Other outboxes drop what this
-// one holds, so its messages count from now on (see [Memory]). Small ones are copied,
-// because they may hold a larger array that nobody else uses.
-func (o *outbox) hearNoMore() {
+// one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
+// nobody else uses, so they are copied. Only a peer that leaves can have too many for that.
+func (o *outbox) hearNoMore(leaves bool) {
 	if !o.heard {
 		return // a client can repeat sync thousands of times in one read
 	}
 	o.heard = false
 	for i := range o.queue.all() {
 		e := &o.queue.all()[i]
-		if e.kind != foreign || e.own > 0 {
+		if !e.public {
 			continue
 		}
-		if o.waiting <= backlog {
+		if !leaves || o.waiting <= backlog {
 			e.bytes = bytes.Clone(e.bytes)
 		}
-		e.own = int32(len(e.bytes))
-		o.held += len(e.bytes)
+		o.held += len(e.bytes) - int(e.own)
+		e.own, e.public = int32(len(e.bytes)), false
 	}
 }
 

@@ -236,6 +236,27 @@ func TestIdleHoldsNoAnswers(t *testing.T) {
 	}
 }
 
+// After sync, no message holds the array that it has shared with others, wherever it waits.
+//
+// Rules: P-74
+func TestSyncReleasesSharedArrays(t *testing.T) {
+	for name, before := range map[string]entry{
+		"an answer":     owned([]byte("help\n")),
+		"a long answer": owned(make([]byte, backlog)),
+		"a place":       {place: new(promise)},
+	} {
+		var o outbox
+		message := new(scratch).store([]byte("msg bob a\n"))
+		o.push(before, nil)
+		held := o.held
+		o.push(entry{bytes: message, kind: foreign}, nil)
+		o.hearNoMore(false)
+		if e := o.queue.newest(); &e.bytes[0] == &message[0] || int(e.own) != len(message) || o.held < held+len(message) {
+			t.Errorf("behind %s, the message holds %d bytes, of which %d count", name, cap(e.bytes), e.own)
+		}
+	}
+}
+
 // A client that repeats sync does not make the server look at its whole outbox each time. That
 // would take minutes here.
 func TestRepeatedSyncIsLinear(t *testing.T) {
@@ -245,7 +266,7 @@ func TestRepeatedSyncIsLinear(t *testing.T) {
 	end := time.Now().Add(30 * time.Second)
 	for i := range 500_000 {
 		o.push(entry{bytes: line, kind: foreign, own: 1}, nil) // a private message to itself
-		if o.hearNoMore(); time.Now().After(end) {
+		if o.hearNoMore(false); time.Now().After(end) {
 			t.Fatalf("only %d times in 30 s", i)
 		}
 	}
