@@ -109,6 +109,6 @@ func newHistoryErase(w world) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&user, "user", "", "`name` under which the messages were sent")
-	cmd.Flags().BoolVar(&force, "force", false, "rewrite a large search index although senders with stamps must wait for it")
+	cmd.Flags().BoolVar(&force, "force", false, "rewrite a large search index even if senders must wait")
 	return cmd
 }
