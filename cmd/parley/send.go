@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"parley/internal/chat"
 	"parley/internal/chat/uplink"
-	"parley/proto"
 )
 
 func newSend(w world) *cobra.Command {
@@ -66,10 +66,11 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			if !more {
 				return lines.Err()
 			}
-			if proto.OpeningOf(lines.Bytes()) == proto.UTF16 {
-				return errors.New("the input is UTF-16; send UTF-8, in PowerShell by setting $OutputEncoding")
+			line, err := chat.InputLine(lines.Text())
+			if err != nil {
+				return err
 			}
-			u.Send(&uplink.Request{Command: uplink.Message(to, lineOf(lines)), Patient: true})
+			u.Send(&uplink.Request{Command: uplink.Message(to, line), Patient: true})
 		case event := <-u.Events():
 			status, _ := event.(uplink.Status)
 			switch answer, answered := event.(uplink.Answer); {
@@ -88,12 +89,9 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 // scanText advances to the next line that is not blank.
 func scanText(lines *bufio.Scanner) bool {
 	for lines.Scan() {
-		if strings.TrimSpace(lineOf(lines)) != "" {
+		if line, err := chat.InputLine(lines.Text()); err != nil || strings.TrimSpace(line) != "" {
 			return true
 		}
 	}
 	return false
 }
-
-// lineOf returns the present line without the byte order mark that Windows puts before a text.
-func lineOf(lines *bufio.Scanner) string { return strings.TrimPrefix(lines.Text(), "\ufeff") }

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"unicode"
@@ -86,4 +87,14 @@ func Count(n int, noun string) string {
 		noun += "s"
 	}
 	return strconv.Itoa(n) + " " + noun
+}
+
+// InputLine returns a line of a file or a pipe without the byte order mark that Windows may put
+// before it. The error says that the line is UTF-16.
+func InputLine(line string) (string, error) {
+	marked := strings.HasPrefix(line, "\xff\xfe") || strings.HasPrefix(line, "\xfe\xff")
+	if marked || proto.OpeningOf([]byte(line)) == proto.UTF16 {
+		return "", errors.New("the input is UTF-16; save it as UTF-8, or set $OutputEncoding in PowerShell")
+	}
+	return strings.TrimPrefix(line, "\ufeff"), nil
 }

@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"sync"
 	"time"
 
@@ -103,11 +102,7 @@ func scanner(in io.Reader) func() (string, error) {
 	lines := bufio.NewScanner(in)
 	return func() (string, error) {
 		if lines.Scan() {
-			line := strings.TrimPrefix(lines.Text(), "\ufeff")
-			if strings.HasPrefix(line, "\xff\xfe") || strings.HasPrefix(line, "\xfe\xff") {
-				return "", errors.New("the input is UTF-16; save it as UTF-8")
-			}
-			return line, nil
+			return chat.InputLine(lines.Text())
 		}
 		if err := lines.Err(); err != nil {
 			return "", fmt.Errorf("read a line of the input: %w", err)
