@@ -30,7 +30,7 @@ func TestHostileTexts(t *testing.T) {
 		"a\u2028b\u2029c\u0000":                                                      "a?b?c",
 		strings.Repeat("long", 250):                                                  "",
 		strings.Repeat("e\u0301\u0323\u0300", 200):                                   "",
-		"tower " + strings.Repeat("\u0301", 99) + " " + strings.Repeat("\u0323", 99): "",
+		"tower " + strings.Repeat("\u0301", 10) + " " + strings.Repeat("\u0323", 10): "",
 		"&lt;b&gt; &amp; </textarea></p></div>":                                      "",
 	}
 	tb := s.open(390, 844)

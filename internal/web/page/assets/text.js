@@ -51,6 +51,8 @@ const minFolded = 100;
 const maxDifferent = 5000;
 const foldedRare = 10_000;
 const minRare = 10;
+/** No script has so many marks on one letter. The time to shape them grows with the square of their number. */
+const tower = /[\p{M}\p{Cf}]{10}(?=[\p{M}\p{Cf}])/u;
 
 /**
  * Returns how many characters each long text gets among these texts.
@@ -79,7 +81,17 @@ export function visibleOf(texts, most = folded) {
     else for (const letter of fresh) seen.add(letter);
   }
   const rareShare = Math.max(minRare, Math.min(minFolded, Math.floor(foldedRare / rare.size)));
-  return letters.map((own) => (rare.has(own) ? rareShare : share));
+  return letters.map((own, i) => upToTower(texts[i], rare.has(own) ? rareShare : share));
+}
+
+/**
+ * Returns how many of a text's first characters come before it has too many marks in a row.
+ * @param {string} text
+ * @param {number} most
+ */
+function upToTower(text, most) {
+  const found = tower.exec(text.slice(0, most));
+  return found ? found.index + found[0].length : most;
 }
 
 /**

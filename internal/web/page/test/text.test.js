@@ -114,3 +114,7 @@ test("many short texts of different letters are folded, but not the ordinary one
   assert.deepEqual(visibleOf([...texts, "plain text of more than twenty different letters", "привет"]).slice(-3), [13, 1000, 1000]);
   assert.equal(visibleOf(texts.slice(0, 200))[0], 1000);
 });
+
+test("a text is folded where a letter has too many marks", () => {
+  assert.deepEqual(visibleOf([`ab${"\ua9c0\ufe00".repeat(400)}`, `a${"\u0301".repeat(10)}`.repeat(20)]), [12, 1000]);
+});
