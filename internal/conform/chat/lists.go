@@ -46,6 +46,13 @@ var lists = []*conform.Check{
 		TestServer: func(t *conform.ServerT) { usersGone(t, (*conform.Peer).Close) },
 	},
 	{
+		ID: "users-gone-without-a-line", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Alone, Step: leavesFrom, Points: 1, Strict: true,
+		Title:      "`users` no longer lists a client that has closed without a login or any other line",
+		Hint:       "Remove every client whose stream has ended, whether it has logged in or not.",
+		Needs:      []string{"users-gone-after-close", "users-anonymous", "member-before-speaking"},
+		TestServer: usersGoneWithoutALine,
+	},
+	{
 		ID: "users-gone-after-reset", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Last, Step: leavesFrom, Points: 1,
 		Title: "After a connection is reset in the middle of a line, `users` no longer lists the client",
 		Hint:  "A read error ends a client's thread just as EOF does. Remove the client from the collection in `finally`.",
@@ -152,7 +159,7 @@ func usersRename(t *conform.ServerT) {
 	inOrder(t, list, alice.Name, newName, carol.Name)
 }
 
-// usersGone lets bob leave. Then alice asks for the list until his name is gone.
+// usersGone lets bob leave after his login.
 func usersGone(t *conform.ServerT, leave func(*conform.Peer)) {
 	peers := members(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
@@ -161,11 +168,33 @@ func usersGone(t *conform.ServerT, leave func(*conform.Peer)) {
 		t.Skip("it requires a list that contains bob while he is connected: see the checks of P-55")
 	}
 	leave(bob)
+	awaitGone(t, alice, bob.Name)
+}
+
+// awaitGone lets alice ask for the list until bob's name is gone.
+func awaitGone(t *conform.ServerT, alice *conform.Peer, name string) {
 	for range t.Attempts("bob to leave the list", afterLeaving(t)) {
-		if !slices.Contains(namesAsked(alice), bob.Name) {
+		if !slices.Contains(namesAsked(alice), name) {
 			return
 		}
 	}
-	t.Fail(conform.WrongLine, fmt.Sprintf("%s not to be in the list any more", conform.Quote(bob.Name)),
+	t.Fail(conform.WrongLine, fmt.Sprintf("%s not to be in the list any more", conform.Quote(name)),
 		"it was still there %v after bob's connection had ended", afterLeaving(t))
+}
+
+func usersGoneWithoutALine(t *conform.ServerT) {
+	alice := member(t, "alice")
+	alice.PassOver(isMessage)
+	before, bob := namesAsked(alice), t.Dial("bob")
+	var fresh []string
+	for range t.Attempts("bob to be in the list", t.Timeout()) {
+		if fresh = slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) }); len(fresh) > 0 {
+			break
+		}
+	}
+	if len(fresh) != 1 {
+		t.Skip("it requires the name of bob, but the new names in the list are %q", fresh)
+	}
+	bob.Close()
+	awaitGone(t, alice, fresh[0])
 }

@@ -100,15 +100,17 @@ func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
 }
 
 func endsInOrder(t *conform.ServerT) {
-	late := t.InTime(func(attempt int) string {
-		browser := t.Dial(fmt.Sprintf("browser%d", attempt))
-		asked := time.Now()
-		browser.Send("GET / HTTP/1.1\r")
-		browser.ExpectLine(notSupported)
-		return browser.EndsInOrder(asked)
-	})
-	if late != "" {
-		t.Fail(conform.Closed, fmt.Sprintf("the last line, EOF immediately after it, and then a reader for %v", conform.Lingering), "%s", late)
+	for _, c := range []struct{ who, line string }{{"browser", "GET / HTTP/1.1\r"}, {"secure", "\x16\x03\x01"}} {
+		late := t.InTime(func(attempt int) string {
+			browser := t.Dial(fmt.Sprint(c.who, attempt))
+			asked := time.Now()
+			browser.Send(c.line)
+			browser.ExpectLine(notSupported)
+			return browser.EndsInOrder(asked)
+		})
+		if late != "" {
+			t.Fail(conform.Closed, fmt.Sprintf("the last line, EOF immediately after it, and then a reader for %v", conform.Lingering), "%s", late)
+		}
 	}
 }
 

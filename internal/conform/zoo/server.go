@@ -109,6 +109,7 @@ func (c *chat) serve(conn net.Conn) error {
 	switch {
 	case errors.Is(err, errDies):
 		m.out.fail() // without any cleanup
+	case c.has("only-logins-leave") && !m.authorized:
 	case !c.has("ghost-after-reset") || errors.Is(err, io.EOF):
 		c.leave(m)
 	}
@@ -249,9 +250,10 @@ func (c *chat) diesAt(m *member, line string, first bool) bool {
 // isOfBrowser reports whether a connection's first line comes from a web browser, over
 // HTTP, TLS or TURN (P-17).
 func (c *chat) isOfBrowser(line string) bool {
-	if beginsWith([]byte(line), refusedOpenings(c.flaws)) {
-		return true
-	}
+	return beginsWith([]byte(line), refusedOpenings(c.flaws)) || endsAsHTTP(line)
+}
+
+func endsAsHTTP(line string) bool {
 	line = trim(line)
 	return strings.HasSuffix(line, " HTTP/1.0") || strings.HasSuffix(line, " HTTP/1.1")
 }

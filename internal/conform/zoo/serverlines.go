@@ -28,7 +28,7 @@ var errTooLong = errors.New("line too long")
 // source returns one line after the other, without its end.
 type source func() (line string, err error)
 
-// lines splits a stream into lines, in any segments (P-6). It stores nothing of a line
+// lines splits a stream into lines, in any segments (P-6). It stores only the end of a line
 // that is too long (P-8).
 type lines struct {
 	conn     net.Conn
@@ -38,18 +38,22 @@ type lines struct {
 	inRunes  bool     // measures a complete line in characters
 	freeCR   bool     // measures a complete line without its CR
 	refused  []string // the beginnings that need no LF, until the end of the first line
+	wary     bool     // looks at the end of a first line that is too long (P-17)
+	browser  bool     // that line was a browser's
 }
 
 func (l *lines) next() (string, error) {
 	for {
 		end := bytes.IndexByte(l.buf, '\n')
 		switch {
+		case l.browser:
+			return "", io.EOF
 		case beginsWith(l.buf, l.refused):
 			line := string(l.buf)
 			l.buf = nil
 			return line, nil
 		case end < 0 && len(l.buf) > maxLine:
-			l.buf = nil
+			l.buf, l.refused = l.buf[len(l.buf)-len(" HTTP/1.1\r"):], nil
 			if !l.skipping {
 				l.skipping = true
 				return "", errTooLong
@@ -62,7 +66,8 @@ func (l *lines) next() (string, error) {
 			line := string(l.buf[:end])
 			l.buf = l.buf[end+1:]
 			skipped := l.skipping
-			l.skipping, l.refused = false, nil
+			l.browser = l.wary && (skipped || l.length(line) > maxLine) && endsAsHTTP(line)
+			l.skipping, l.refused, l.wary = false, nil, false
 			if skipped {
 				continue
 			}
@@ -118,7 +123,7 @@ func readSegment(conn net.Conn, size int) (string, error) {
 
 // linesOf returns the source of lines for a server with these flaws.
 func linesOf(conn net.Conn, f flaws) source {
-	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr")}
+	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr"), wary: !f.has("obeys-a-long-request")}
 	if !f.has("waits-for-a-tls-line") {
 		l.refused = refusedOpenings(f)
 	}
