@@ -22,14 +22,6 @@ type Guard interface {
 	Banned(now time.Time, name string) (line string)
 }
 
-// Expel is [Life.Expel]. The last line does not wait for a query of the history.
-func (s *Session) Expel(now time.Time, r Reason, line string) {
-	if s.state == Asking && s.place != nil {
-		s.out.withdraw(s.place, s.limits)
-	}
-	s.Life.Expel(now, r, line)
-}
-
 // expelIfBanned ends the session if a name is banned, and reports whether it is (P-75).
 func (s *Session) expelIfBanned(now time.Time, name string) bool {
 	if s.Guard == nil {

@@ -44,6 +44,19 @@ func TestExpelWhileAsking(t *testing.T) {
 	}
 }
 
+// A WebSocket that misses its ping during a query ends too.
+//
+// Rules: P-91
+func TestSilentWhileAsking(t *testing.T) {
+	r := newRoom(t)
+	r.later(session.Page)
+	p := r.join()
+	p.send("sync\nhistory\n")
+	p.Silent(r.now)
+	p.expect("", "modeok")
+	p.ends(session.Lingering, session.Idle)
+}
+
 // bans is a guard without budgets.
 type bans map[string]string
 

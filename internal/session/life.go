@@ -421,11 +421,12 @@ func (l *Life) end(r Reason) {
 	}
 }
 
-// Drain stops handling lines.
+// Drain stops handling lines. The output no longer waits for a query of the history.
 func (l *Life) Drain(now time.Time, r Reason) {
 	l.end(r)
 	l.state = Draining
 	l.lines.Drop()
+	l.out.withdraw(l.limits)
 	l.leave()
 	l.flush()
 	l.drained(now)

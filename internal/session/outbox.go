@@ -171,10 +171,15 @@ func (o *outbox) foretell() {
 	}
 }
 
-// withdraw removes a place without an answer.
-func (o *outbox) withdraw(p *promise, l *Limits) {
-	o.fill(p, nil)
-	o.took(0, l)
+// withdraw removes the place for the answer to a query, if there is one.
+func (o *outbox) withdraw(l *Limits) {
+	for _, e := range o.queue.all() {
+		if e.place != nil && e.place.lines == 0 {
+			o.fill(e.place, nil)
+			o.took(0, l)
+			return
+		}
+	}
 }
 
 // gather appends the entries that can be sent now, up to iov's capacity.

@@ -168,9 +168,6 @@ func (s *Session) onlyQueries() bool {
 func (s *Session) Stop(now time.Time, r Reason) {
 	s.Life.Stop(now, r)
 	if s.state == Asking && s.asked.idle() {
-		if s.place != nil {
-			s.out.withdraw(s.place, s.limits)
-		}
 		s.Drain(now, r)
 	}
 }

@@ -32,7 +32,7 @@ var mutants = []struct{ name, file, old, with string }{
 		"\t\t\tl.full(now)\n\t\t\tl.lines.Drop()\n",
 	},
 	{"a turn is lost", "room/query.go", "m.State() != session.Asking", "l.ctx.Err() != nil"},
-	{"a stop forgets the oldest line", "session/session.go", "\t\tif s.place != nil {\n", "\t\tif true {\n"},
+	{"a stop forgets the oldest line", "session/outbox.go", "e.place != nil && e.place.lines == 0", "e.place == nil || e.place.lines == 0"},
 	{"a stop leaves an empty place", "session/outbox.go", "\to.took(0, l)\n", "\t_ = l\n"},
 	{"a slow disk makes a slow reader", "session/life.go", "case !l.out.ready():", "case l.out.empty():"},
 	{"who has gone stays for a second answer", "session/ask.go", "\t\ts.leaveEarly()\n", ""},
