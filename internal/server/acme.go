@@ -56,7 +56,7 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 		Prompt: autocert.AcceptTOS, HostPolicy: autocert.HostWhitelist(a.Host),
 		Cache: autocert.DirCache(a.Cache), Client: &acme.Client{DirectoryURL: a.Directory},
 	}
-	challenge := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{acme.ALPNProto}, GetCertificate: manager.GetCertificate}
+	challenge := &tls.Config{MinVersion: tls.VersionTLS12, CurvePreferences: curves, NextProtos: []string{acme.ALPNProto}, GetCertificate: manager.GetCertificate}
 	check := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if _, err := check(hello); err != nil || !slices.Equal(hello.SupportedProtos, challenge.NextProtos) {

@@ -42,6 +42,9 @@ func (c *certificate) useFiles(certFile, keyFile string) error {
 // about 2 KiB. Long lists in a hello take 13 times their size in memory until the handshake ends (P-74).
 const maxHello = 4 << 10
 
+// curves are the key exchanges that are cheap. Any client can demand one, and P-521 takes 3 ms.
+var curves = []tls.CurveID{tls.X25519MLKEM768, tls.X25519, tls.CurveP256}
+
 // clientOf returns the connection on which a hello has arrived.
 func clientOf(hello *tls.ClientHelloInfo) *wire.Patient {
 	if v, ok := hello.Conn.(*visitor); ok {
@@ -53,7 +56,8 @@ func clientOf(hello *tls.ClientHelloInfo) *wire.Patient {
 // config returns the TLS settings for listeners.
 func (c *certificate) config() *tls.Config {
 	return &tls.Config{
-		MinVersion: tls.VersionTLS12,
+		MinVersion:       tls.VersionTLS12,
+		CurvePreferences: curves,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			return nil, clientOf(hello).Restrict(maxHello)
 		},

@@ -304,6 +304,11 @@ func TestLongHandshake(t *testing.T) {
 			}
 		}
 	}
+	costly := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP521, tls.CurveP384}}
+	if c, err := tls.Dial("tcp", addrs["tls"], costly); err == nil {
+		c.Close()
+		t.Error("a client can demand a costly key exchange")
+	}
 	usual := &tls.Config{InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}
 	secure, err := tls.Dial("tcp", addrs["tls"], usual)
 	if err != nil {
