@@ -19,7 +19,7 @@ import (
 // edit does something to a file by hand.
 func edit(t *testing.T, file, statement string, args ...any) {
 	t.Helper()
-	db, err := sql.Open("sqlite", file)
+	db, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(20000)") // a server may be tending its index
 	if err != nil {
 		t.Fatal(err)
 	}

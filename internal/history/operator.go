@@ -59,22 +59,37 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 		if err == nil {
 			err = f.awaitEmptyLog(ctx) // or the whole new index would pile up there while another program reads
 		}
-		if err != nil {
-			return err
+		if err == nil {
+			pages, err = f.longestMerge(ctx)
 		}
-		return f.read.QueryRowContext(ctx, longestWord).Scan(&pages)
+		return err
 	})
 	switch {
 	case err != nil:
 		return removed, err
-	case pages > wordPages && isServed(name):
+	case pages > quickPages && isServed(name):
 		return removed, ErrWouldDelay
 	}
 	return removed, Scrub(ctx, name)
 }
 
-// longestWord estimates how many pages of the index its most frequent word fills. FTS5 merges those in
-// one change. Its table word_idx has the pages on which a word begins. The IDs in word_data have
+// longestMerge estimates the most pages that one change of [file.rewriteIndex] reads. FTS5 stops only
+// between two words, and counts only what it writes, which erased words are not.
+func (f *file) longestMerge(ctx context.Context) (pages int, err error) {
+	if err := f.change(scrubbed); err != nil {
+		return 0, err
+	}
+	var steps int
+	err = f.read.QueryRowContext(ctx, "SELECT ("+longestWord+"), erasures - (SELECT coalesce(max(erasures), 0) FROM scrubbed) FROM state").
+		Scan(&pages, &steps)
+	return pages + steps*stepPages, err
+}
+
+// scrubbed has the erasures of the file's state after which the index was rewritten. Older files lack it.
+const scrubbed = "CREATE TABLE IF NOT EXISTS scrubbed (erasures INTEGER NOT NULL) STRICT"
+
+// longestWord is the number of pages that the most frequent word of the index fills.
+// The table word_idx has the pages on which a word begins. The IDs in word_data have
 // the number of a segment from bit 37 on (sqlite.org/fts5.html, "FTS5 Data Structures").
 const longestWord = `WITH
 	begins (segment, page) AS (SELECT segid, pgno >> 1 FROM word_idx),
@@ -82,10 +97,14 @@ const longestWord = `WITH
 		(SELECT max(id) FROM word_data WHERE id < (segment << 37) + (1 << 31)) - (segment << 37)) - page FROM begins)
 	SELECT coalesce(sum(pages), 0) FROM (SELECT max(pages) AS pages FROM lengths GROUP BY segment)`
 
-// wordPages is how many pages of one word FTS5 merges in about 50 ms.
-const wordPages = 128
+const (
+	// quickPages is how many pages FTS5 merges in about 50 ms.
+	quickPages = 128
+	// stepPages is what the words of one [removeSome] cost it at most, in the same unit.
+	stepPages = 10
+)
 
-// Scrub overwrites what is left of erased messages. The senders of a server wait while it rewrites
+// Scrub overwrites what [Erase] has left of its messages. The senders of a server wait while it rewrites
 // a frequent word of the index.
 func Scrub(ctx context.Context, name string) error {
 	if err := changing(name, func(f *file) error { return f.rewriteIndex(ctx) }); err != nil {
@@ -192,6 +211,9 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
 	if err == nil {
 		err = f.gently(ctx, merge)
+	}
+	if err == nil {
+		err = f.change("INSERT INTO scrubbed SELECT erasures FROM state")
 	}
 	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
 		return err
