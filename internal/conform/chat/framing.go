@@ -111,6 +111,14 @@ var framing = []*conform.Check{
 		Hint:       "Count the bytes while you read. When a line exceeds the limit, answer, and drop everything until the newline.",
 		TestServer: lineTooLong,
 	},
+	{
+		ID: "browser-with-a-long-path", Rule: proto.P17, Also: []proto.Rule{proto.P8}, Phase: conform.Last, Step: answersFrom, Points: 1, Strict: true,
+		Access:     conform.WithoutToken,
+		Title:      "The server also ends a browser's connection if its first line is too long",
+		Hint:       "Store the last bytes of a first line that you skip. If it ends in HTTP/1.0 or HTTP/1.1, close.",
+		Needs:      []string{"browser-refused", "line-too-long"},
+		TestServer: browserWithALongPath,
+	},
 }
 
 // longLine returns the check that a public message of this length arrives.

@@ -59,13 +59,6 @@ var leaving = []*conform.Check{
 		TestServer: browserRefused,
 	},
 	{
-		ID: "browser-with-a-long-path", Rule: proto.P17, Also: []proto.Rule{proto.P8}, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
-		Title:      "The server also ends a browser's connection if its first line is too long",
-		Hint:       "Store the last bytes of a first line that you skip. If it ends in HTTP/1.0 or HTTP/1.1, close.",
-		Needs:      []string{"browser-refused", "line-too-long"},
-		TestServer: browserWithALongPath,
-	},
-	{
 		ID: "closes-in-order", Rule: proto.P15, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
 		Title: "When the server ends a connection, its last line arrives",
 		Hint: "Closing a socket with unread input resets the connection, which destroys data on its way. Half-close, keep reading for a second, then " +

@@ -65,10 +65,7 @@ func (l *lines) next() (string, error) {
 		default:
 			line := string(l.buf[:end])
 			l.buf = l.buf[end+1:]
-			skipped := l.skipping
-			l.browser = l.wary && (skipped || l.length(line) > maxLine) && endsAsHTTP(line)
-			l.skipping, l.refused, l.wary = false, nil, false
-			if skipped {
+			if skipped := l.ended(line); skipped {
 				continue
 			}
 			if l.length(line) > maxLine {
@@ -80,6 +77,14 @@ func (l *lines) next() (string, error) {
 			return strings.TrimSuffix(line, "\r"), nil
 		}
 	}
+}
+
+// ended notes the end of a line, and reports whether its beginning was skipped.
+func (l *lines) ended(line string) (skipped bool) {
+	skipped = l.skipping
+	l.browser = l.wary && (skipped || l.length(line) > maxLine) && endsAsHTTP(line)
+	l.skipping, l.refused, l.wary = false, nil, false
+	return skipped
 }
 
 // refusedOpenings returns the beginnings of a stream that a server with these flaws refuses.
