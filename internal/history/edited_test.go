@@ -242,3 +242,17 @@ func TestPastIsNotPruned(t *testing.T) {
 		}
 	})
 }
+
+// With a damaged index no message can be stored, although other changes of the file succeed.
+func TestDamagedIndexStaysReported(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, "UPDATE word_data SET block = x'ffffffffffffffff' WHERE id = 10")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		stored := m.say("two").Stored()
+		time.Sleep(3 * time.Second) //nolint:forbidigo // in a bubble
+		if stored || m.h.Disk().Err == nil {
+			t.Errorf("stored: %v; the disk: %v", stored, m.h.Disk().Err)
+		}
+	})
+}

@@ -238,10 +238,11 @@ func isLocked(err error) bool {
 	return hasCode(err, busy) || errors.Is(err, errLogInUse) || errors.Is(err, errHangs)
 }
 
-// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR, SQLITE_CANTOPEN and SQLITE_NOTADB.
+// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR, SQLITE_CORRUPT, SQLITE_CANTOPEN and SQLITE_NOTADB.
 const (
 	busy        = 5
 	ioError     = 10
+	corrupt     = 11
 	cannotOpen  = 14
 	notDatabase = 26
 )

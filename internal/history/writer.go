@@ -110,7 +110,9 @@ func (l *Log) retry() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.note(err)
+	if err != nil || !hasCode(l.disk.Err, corrupt) { // only a message shows that a damaged index works again
+		l.note(err)
+	}
 }
 
 const lostUpTo = "UPDATE state SET newest = max(newest, ?1), lost = max(lost, ?1)"
