@@ -357,8 +357,9 @@ func (c *conn) receive() {
 	if said := c.saidLast(); said != nil && !said.polite {
 		// Closing with unread input would send a reset and could discard the close
 		// frame. The end of the connection ends this.
-		_ = c.nc.SetReadDeadline(time.Time{})
-		_, _ = io.Copy(io.Discard, c.nc)
+		for err := error(nil); err == nil; _, err = io.CopyN(io.Discard, c.nc, readSize) {
+			_ = c.nc.SetReadDeadline(time.Time{}) // also renews the bytes that TLS may read
+		}
 	}
 }
 
