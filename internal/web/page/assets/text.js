@@ -51,8 +51,17 @@ const minFolded = 100;
 const maxDifferent = 5000;
 const foldedRare = 10_000;
 const minRare = 10;
-/** No script has so many marks on one letter. The time to shape them grows with the square of their number. */
-const tower = /[\p{M}\p{Cf}]{10}(?=[\p{M}\p{Cf}])/u;
+/** The scripts in wide use (UAX #31, table 5), and the characters that all scripts share. */
+const usual =
+  "Zyyy Zinh Arab Armn Beng Bopo Cyrl Deva Ethi Geor Grek Gujr Guru Hang Hani Hebr Hira Kana Khmr Knda Laoo Latn Mlym Mymr Orya Sinh Taml Telu Thaa Thai Tibt"
+    .split(" ")
+    .map((script) => `\\p{sc=${script}}`)
+    .join("");
+/**
+ * A text is folded where one of these matches ends: after 10 marks on one letter, or 20 characters
+ * of other scripts. Some of those take 30 times as long to lay out as the slowest usual ones.
+ */
+const costly = [/[\p{M}\p{Cf}]{10}(?=[\p{M}\p{Cf}])/u, new RegExp(`^(?:[${usual}]*[^${usual}]){20}[${usual}]*(?=[^${usual}])`, "u")];
 
 /**
  * Returns how many characters each long text gets among these texts.
@@ -81,17 +90,17 @@ export function visibleOf(texts, most = folded) {
     else for (const letter of fresh) seen.add(letter);
   }
   const rareShare = Math.max(minRare, Math.min(minFolded, Math.floor(foldedRare / rare.size)));
-  return letters.map((own, i) => upToTower(texts[i], rare.has(own) ? rareShare : share));
+  return letters.map((own, i) => cheapOf(texts[i], rare.has(own) ? rareShare : share));
 }
 
 /**
- * Returns how many of a text's first characters come before it has too many marks in a row.
+ * Returns how many of a text's first characters are not {@link costly}.
  * @param {string} text
  * @param {number} most
  */
-function upToTower(text, most) {
-  const found = tower.exec(text.slice(0, most));
-  return found ? found.index + found[0].length : most;
+function cheapOf(text, most) {
+  const found = costly.map((form) => form.exec(text.slice(0, most)));
+  return Math.min(...found.map((match) => (match ? match.index + match[0].length : most)));
 }
 
 /**

@@ -118,3 +118,8 @@ test("many short texts of different letters are folded, but not the ordinary one
 test("a text is folded where a letter has too many marks", () => {
   assert.deepEqual(visibleOf([`ab${"\ua9c0\ufe00".repeat(400)}`, `a${"\u0301".repeat(10)}`.repeat(20)]), [12, 1000]);
 });
+
+test("a text is folded after 20 characters of unusual scripts", () => {
+  const usual = "Tiếng Việt, русский, עברית, தமிழ், 日本語のテキスト 👩‍💻 ".repeat(15);
+  assert.deepEqual(visibleOf(["\u1a5e\u1954".repeat(500), "\u13a0 ".repeat(20), usual]), [20, 1000, 1000]);
+});
