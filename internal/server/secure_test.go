@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -326,5 +327,33 @@ func TestLongHandshake(t *testing.T) {
 			t.Errorf("%T: got %q, %v", c, got, err)
 		}
 		c.Close()
+	}
+}
+
+// A reset could destroy the close code, so the server reads the rest of a refused message.
+//
+// Rules: P-91
+func TestRefusedMessageOverTLS(t *testing.T) {
+	opts := options()
+	opts.Web, opts.TLSSelf = "127.0.0.1:0", true
+	_, addrs := start(t, opts)
+	secure, err := tls.Dial("tcp", addrs["web"], &tls.Config{InsecureSkipVerify: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer secure.Close()
+	fmt.Fprint(secure, "GET /ws HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"+
+		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
+	in := bufio.NewReader(secure)
+	if _, err := http.ReadResponse(in, nil); err != nil { //nolint:bodyclose // it has none
+		t.Fatal(err)
+	}
+	const binary = "\x82\xfe\xff\xff" + "mask" // of 65,535 bytes
+	fmt.Fprint(secure, binary+strings.Repeat("x", 65_535))
+	if rest, err := io.ReadAll(in); err != nil || !strings.Contains(string(rest), "\x03\xeb") { // 1003
+		t.Errorf("got %q, %v", rest, err)
+	}
+	if _, err := secure.NetConn().Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+		t.Errorf("the connection ends with %v", err)
 	}
 }
