@@ -123,6 +123,12 @@ func TestDraftChangesTwice(t *testing.T) {
 	tb.do(twoFrames)
 	tb.run(set + `(""), ` + set + `(` + high + `)`)
 	tb.do(twoFrames)
+	// The wire view changes the height too.
+	const toggle = `document.querySelector("#show-wire").click(), document.querySelector("#log").offsetHeight;`
+	tb.run(toggle)
+	tb.do(twoFrames)
+	tb.run(toggle + toggle)
+	tb.do(twoFrames)
 	c.send("msg the newest")
 	tb.waitText("the newest")
 	tb.do(twoFrames)

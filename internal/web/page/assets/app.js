@@ -79,6 +79,7 @@ function showWire(shown) {
   byId("wire").hidden = !shown;
   byId("show-wire").ariaPressed = String(shown);
   local.set("wire", shown ? "yes" : "");
+  log.checkHeight();
   chat.onchange();
 }
 
