@@ -69,7 +69,8 @@ const costly = [/[\p{M}\p{Cf}]{10}(?=[\p{M}\p{Cf}])/u, new RegExp(`^(?:[${usual}
  */
 export function shareOf(texts) {
   const long = texts.filter((text) => text.length > minFolded);
-  return Math.max(minFolded, Math.min(folded, Math.floor(foldedTogether / long.length)));
+  if (long.reduce((sum, text) => sum + Math.min(text.length, folded), 0) <= foldedTogether) return folded;
+  return Math.max(minFolded, Math.floor(foldedTogether / long.length));
 }
 
 /**

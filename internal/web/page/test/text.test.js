@@ -123,3 +123,7 @@ test("a text is folded after 20 characters of unusual scripts", () => {
   const usual = "Tiếng Việt, русский, עברית, தமிழ், 日本語のテキスト 👩‍💻 ".repeat(15);
   assert.deepEqual(visibleOf(["\u1a5e\u1954".repeat(500), "\u13a0 ".repeat(20), usual]), [20, 1000, 1000]);
 });
+
+test("texts that fit together are not folded earlier, however many they are", () => {
+  assert.equal(visibleOf([...Array(950).fill("x".repeat(112)), "x".repeat(900)]).at(-1), 1000);
+});
