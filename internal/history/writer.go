@@ -110,7 +110,7 @@ func (l *Log) retry() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err != nil || !hasCode(l.disk.Err, corrupt) { // only a message shows that a damaged index works again
+	if !hasCode(l.disk.Err, corrupt) { // only a message shows that a damaged index works again
 		l.note(err)
 	}
 }
