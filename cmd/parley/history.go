@@ -95,17 +95,17 @@ func newHistoryErase(w world) *cobra.Command {
 				return usagef("--user is missing; name the user whose messages to erase")
 			}
 			removed, err := history.Erase(cmd.Context(), args[0], user)
-			if errors.Is(err, history.ErrWouldDelay) {
-				if !force {
-					return fmt.Errorf("%w; erase again with --force, or after you have stopped the server", err)
-				}
-				err = history.Scrub(cmd.Context(), args[0])
-			}
-			if err != nil {
+			wordsLeft := errors.Is(err, history.ErrWouldDelay)
+			if err != nil && !wordsLeft {
 				return err
 			}
-			_, err = fmt.Fprintf(w.out, "Erased %d messages of %s.\n", removed, proto.Visible(user))
-			return err
+			if _, err := fmt.Fprintf(w.out, "Erased %d messages of %s.\n", removed, proto.Visible(user)); err != nil || !wordsLeft {
+				return err
+			}
+			if !force {
+				return fmt.Errorf("%w; erase again with --force, or after you have stopped the server", err)
+			}
+			return history.Scrub(cmd.Context(), args[0])
 		},
 	}
 	cmd.Flags().StringVar(&user, "user", "", "`name` under which the messages were sent")

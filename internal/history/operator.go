@@ -42,12 +42,11 @@ func Search(ctx context.Context, name, words string, each func(Message) error) e
 }
 
 // ErrWouldDelay comes from [Erase].
-var ErrWouldDelay = errors.New("the messages are erased, but their words are still in the search index; " +
-	"rewriting it would delay the server's senders")
+var ErrWouldDelay = errors.New("the search index still has the words of erased messages; rewriting it may delay the server's senders")
 
 // Erase removes all messages of a sender from a file, returns their number, and calls [Scrub]. A
 // server may use the file meanwhile: it forgets them before it answers the next history, and its
-// senders hardly wait. If they would have to, the error is [ErrWouldDelay].
+// senders hardly wait. If they might have to, the error is [ErrWouldDelay].
 func Erase(ctx context.Context, name, sender string) (removed int64, err error) {
 	var pages int
 	err = changing(name, func(f *file) error {
@@ -60,7 +59,7 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 			err = f.awaitEmptyLog(ctx) // or the whole new index would pile up there while another program reads
 		}
 		if err == nil {
-			pages, err = f.longestMerge(ctx)
+			err = f.read.QueryRowContext(ctx, "SELECT count(*) FROM word_data").Scan(&pages)
 		}
 		return err
 	})
@@ -73,36 +72,9 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 	return removed, Scrub(ctx, name)
 }
 
-// longestMerge estimates the most pages that one change of [file.rewriteIndex] reads. FTS5 stops only
-// between two words, and counts only what it writes, which erased words are not.
-func (f *file) longestMerge(ctx context.Context) (pages int, err error) {
-	if err := f.change(scrubbed); err != nil {
-		return 0, err
-	}
-	var steps int
-	err = f.read.QueryRowContext(ctx, "SELECT ("+longestWord+"), erasures - (SELECT coalesce(max(erasures), 0) FROM scrubbed) FROM state").
-		Scan(&pages, &steps)
-	return pages + steps*stepPages, err
-}
-
-// scrubbed has the erasures of the file's state after which the index was rewritten. Older files lack it.
-const scrubbed = "CREATE TABLE IF NOT EXISTS scrubbed (erasures INTEGER NOT NULL) STRICT"
-
-// longestWord is the number of pages that the most frequent word of the index fills.
-// The table word_idx has the pages on which a word begins. The IDs in word_data have
-// the number of a segment from bit 37 on (sqlite.org/fts5.html, "FTS5 Data Structures").
-const longestWord = `WITH
-	begins (segment, page) AS (SELECT segid, pgno >> 1 FROM word_idx),
-	lengths (segment, pages) AS (SELECT segment, coalesce(lead(page) OVER (PARTITION BY segment ORDER BY page),
-		(SELECT max(id) FROM word_data WHERE id < (segment << 37) + (1 << 31)) - (segment << 37)) - page FROM begins)
-	SELECT coalesce(sum(pages), 0) FROM (SELECT max(pages) AS pages FROM lengths GROUP BY segment)`
-
-const (
-	// quickPages is how many pages FTS5 merges in about 50 ms.
-	quickPages = 128
-	// stepPages is what the words of one [removeSome] cost it at most, in the same unit.
-	stepPages = 10
-)
+// quickPages is the size of an index that FTS5 merges in less than 100 ms, whatever it contains. One
+// step can take most of that time: FTS5 stops only between two words, and does not count erased ones.
+const quickPages = 200
 
 // Scrub overwrites what [Erase] has left of its messages. The senders of a server wait while it rewrites
 // a frequent word of the index.
@@ -211,9 +183,6 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
 	if err == nil {
 		err = f.gently(ctx, merge)
-	}
-	if err == nil {
-		err = f.change("INSERT INTO scrubbed SELECT erasures FROM state")
 	}
 	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
 		return err

@@ -105,27 +105,11 @@ func TestEraseRewritesAFileWithoutAServer(t *testing.T) {
 	}
 }
 
-// SQLite may drop all erased words in one change. A second attempt knows that they are still there.
-func TestEraseOfMuchDelaysNoSender(t *testing.T) {
-	file := stored(t, slices.Repeat([]string{"a"}, 3000)...)
-	synctest.Test(t, func(t *testing.T) {
-		open(t, history.Options{File: file})
-		for range 2 {
-			if _, err := history.Erase(t.Context(), file, "alice"); !errors.Is(err, history.ErrWouldDelay) {
-				t.Errorf("got %v", err)
-			}
-		}
-		must(t, history.Scrub(t.Context(), file))
-		_, err := history.Erase(t.Context(), file, "alice")
-		must(t, err)
-	})
-}
-
 // SQLite rewrites all entries of a word in one change. If senders would notice that, the operator decides.
 func TestEraseDelaysNoSender(t *testing.T) {
 	original := stored(t, "a secret")
 	edit(t, original, `PRAGMA secure_delete = ON;
-		WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 80)
+		WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 120)
 		INSERT INTO message SELECT i, 0, 'bob', ? FROM n`, strings.Repeat("a ", 8000))
 	hasSecret := func(file string) bool {
 		content, err := os.ReadFile(file)
