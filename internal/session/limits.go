@@ -1,6 +1,9 @@
 package session
 
-import "time"
+import (
+	"bytes"
+	"time"
+)
 
 // Limits are the limits of one connection.
 type Limits struct {
@@ -47,10 +50,13 @@ const logSize = 64 << 10
 
 // store copies messages into the present array, behind the earlier ones, if there is
 // room. Outboxes can then hold messages of many senders as one entry (see
-// [outbox.push]).
+// [outbox.push]). Long ones do not replace an array, because its unused rest counts nowhere (P-74).
 func (s *scratch) store(gathered []byte) []byte {
 	if len(gathered) > cap(s.log)-len(s.log) {
-		s.log = make([]byte, 0, max(logSize, len(gathered)))
+		if len(gathered) > logSize/8 {
+			return bytes.Clone(gathered)
+		}
+		s.log = make([]byte, 0, logSize)
 	}
 	start := len(s.log)
 	s.log = append(s.log, gathered...)

@@ -153,6 +153,9 @@ func TestNothingOldIsHeld(t *testing.T) {
 	if cap(s.log) > logSize {
 		t.Errorf("the array of the latest messages has %d bytes", cap(s.log))
 	}
+	if b := new(scratch).store(make([]byte, logSize/2+1)); cap(b) > len(b)*5/4 {
+		t.Errorf("%d bytes hold %d", len(b), cap(b))
+	}
 }
 
 // Messages of one read share an entry. So a connection that may send a million a second
