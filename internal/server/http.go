@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"runtime"
 	"strings"
 	"time"
 
@@ -27,13 +28,22 @@ const maxHeader = 4 << 10
 // newHTTP returns an HTTP server in which every phase of a connection is limited.
 func (s *Server) newHTTP(handler http.Handler, answer time.Duration) *http.Server {
 	return &http.Server{
-		Handler:        handler,
+		Handler:        inTurns(handler),
 		ReadTimeout:    requestTimeout,
 		WriteTimeout:   answer,
 		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeader,
 		ErrorLog:       log.New(&httpReports{log: s.log}, "", 0), //nolint:forbidigo // the server takes no other kind of log
 	}
+}
+
+// inTurns lets other goroutines run before each request. One TLS record can bring hundreds of them,
+// and the loop would wait; see [wire.Patient.Read].
+func inTurns(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		runtime.Gosched()
+		next.ServeHTTP(w, r)
+	})
 }
 
 // visits is the listener of an HTTP server. It has its own gate, so HTTP never

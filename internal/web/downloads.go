@@ -64,6 +64,9 @@ func (dir downloads) send(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusFound)
 	case name == checksums || releaseFile.MatchString(name):
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTime))
+		if strings.Contains(r.Header.Get("Range"), ",") { // thousands of tiny ranges are much work
+			r.Header.Del("Range")
+		}
 		http.ServeFile(w, r, filepath.Join(string(dir), name))
 	default:
 		http.NotFound(w, r)

@@ -50,6 +50,22 @@ func TestDownloads(t *testing.T) {
 	}
 }
 
+// A download can be resumed, but a client cannot demand thousands of pieces.
+func TestOneRangeAtMost(t *testing.T) {
+	url := offer(t, 0) + "get/" + macArchive
+	for ranges, want := range map[string]int{"bytes=1-": http.StatusPartialContent, "bytes=0-0,2-2": http.StatusOK} {
+		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+		request.Header.Set("Range", ranges)
+		got, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.Body.Close(); got.StatusCode != want {
+			t.Errorf("%s: status %d, want %d", ranges, got.StatusCode, want)
+		}
+	}
+}
+
 func TestDownloadHasMoreTimeThanAPage(t *testing.T) {
 	if got := get(t, offer(t, time.Nanosecond)+"get/"+macArchive); got.body != macArchive {
 		t.Errorf("got %d %q", got.status, got.body)

@@ -43,13 +43,16 @@ func (p *Patient) Read(b []byte) (int, error) {
 		if left <= 0 {
 			return 0, errMaxRead
 		}
-		b = b[:min(len(b), left)]
+		b = b[:min(len(b), left, secureRead)]
 	}
 	n, err := p.Conn.Read(b)
 	p.read.Add(int64(n))
 	runtime.Gosched()
 	return n, err
 }
+
+// secureRead is the size of a read below TLS. One KiB of key updates takes almost a millisecond.
+const secureRead = 1 << 10
 
 var errMaxRead = errors.New("the peer sends a handshake or a request that is too long")
 
