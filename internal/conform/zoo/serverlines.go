@@ -47,6 +47,7 @@ func (l *lines) next() (string, error) {
 		end := bytes.IndexByte(l.buf, '\n')
 		switch {
 		case l.browser:
+			l.browser = false // a server that goes on after EOF must still notice a closed connection
 			return "", io.EOF
 		case beginsWith(l.buf, l.refused):
 			line := string(l.buf)
