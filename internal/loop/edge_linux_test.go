@@ -159,7 +159,7 @@ func TestManyGoOnAtOnce(t *testing.T) {
 //
 // Rules: P-71
 func TestManySendMuch(t *testing.T) {
-	const crowd, each = 50, 7000
+	const crowd, each = 200, 2000
 	h := open(t, "polled")
 	c := h.dial(t)
 	var all []*client
@@ -168,7 +168,7 @@ func TestManySendMuch(t *testing.T) {
 	}
 	h.loop.Do(func() {
 		h.asked = func() { // the loop counts, because it continues while the answer travels
-			if before := h.stats.Lines[proto.Sync].Load(); before > crowd*each/4 {
+			if before := h.stats.Lines[proto.Sync].Load(); before > crowd*each/10 {
 				t.Errorf("%d lines of others came first", before)
 			}
 		}

@@ -71,9 +71,9 @@ func (l *Loop) Serve(nc net.Conn, serve func(c *Conn) Peer) {
 }
 
 // read returns the reader's input, or starts the next read.
-func (g *guest) read([]byte) ([]byte, bool, error) {
-	b := g.brought
-	g.brought = nil
+func (g *guest) read(buf []byte) ([]byte, bool, error) {
+	b := g.brought[:min(len(g.brought), len(buf))]
+	g.brought = g.brought[len(b):]
 	switch {
 	case len(b) > 0:
 		return b, true, nil

@@ -27,9 +27,9 @@ func (s *Server) administration(name, address string, pages http.Handler, known 
 	// One address cannot take all places.
 	svc := &service{
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
-		http: s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout), visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
+		visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
-	svc.http.ConnState = svc.unused.track
+	svc.http = s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout, svc.unused.track)
 	return svc
 }
 

@@ -32,7 +32,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
 		Downloads: opts.Downloads, PeerTimeout: opts.PeerTimeout,
-	}), answerTimeout)
+	}), answerTimeout, s.ignoreBodies)
 	svc.trustProxies()
 	return svc
 }

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"runtime"
 	"strings"
 	"time"
 
@@ -25,25 +24,25 @@ const (
 // Browsers send one or two KiB.
 const maxHeader = 4 << 10
 
-// newHTTP returns an HTTP server in which every phase of a connection is limited.
-func (s *Server) newHTTP(handler http.Handler, answer time.Duration) *http.Server {
+// requestSize is what a request counts in [wire.Turns]. One TLS record can bring hundreds of them.
+const requestSize = 1 << 10
+
+// newHTTP returns an HTTP server in which every phase of a connection is limited. It tells changed
+// about each new state of a connection.
+func (s *Server) newHTTP(handler http.Handler, answer time.Duration, changed func(net.Conn, http.ConnState)) *http.Server {
 	return &http.Server{
-		Handler:        inTurns(handler),
+		Handler:        handler,
 		ReadTimeout:    requestTimeout,
 		WriteTimeout:   answer,
 		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeader,
 		ErrorLog:       log.New(&httpReports{log: s.log}, "", 0), //nolint:forbidigo // the server takes no other kind of log
+		ConnState: func(nc net.Conn, state http.ConnState) {
+			if changed(nc, state); state == http.StateIdle { // a handler would not see OPTIONS *
+				visitorOf(nc).Share.Wait(requestSize)
+			}
+		},
 	}
-}
-
-// inTurns lets other goroutines run before each request. One TLS record can bring hundreds of them,
-// and the loop would wait; see [wire.Patient.Read].
-func inTurns(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		runtime.Gosched()
-		next.ServeHTTP(w, r)
-	})
 }
 
 // visits is the listener of an HTTP server. It has its own gate, so HTTP never

@@ -9,7 +9,9 @@ import (
 	"net/http/httptest"
 	"net/http/pprof"
 	"net/netip"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -57,7 +59,7 @@ func TestEveryPhaseEnds(t *testing.T) {
 				v := &visits{ln, &service{server: s}, newGate(1, Admission{})}
 				srv := s.newHTTP(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 					_, _ = w.Write(make([]byte, 1<<20))
-				}), answer)
+				}), answer, s.ignoreBodies)
 				served := make(chan error, 1)
 				go func() { served <- srv.Serve(v) }()
 				near, far := net.Pipe()
@@ -163,5 +165,38 @@ func TestLogQuotesLittle(t *testing.T) {
 	io.WriteString(&httpReports{log: s.log}, long)
 	if log.Len() > 2000 {
 		t.Errorf("the log has %d bytes", log.Len())
+	}
+}
+
+// pipelined is a connection that has brought many requests at once, and takes every answer.
+type pipelined struct {
+	net.Conn
+	requests io.Reader
+	answered func()
+}
+
+func (p pipelined) Read(b []byte) (int, error)  { return p.requests.Read(b) }
+func (p pipelined) Write(b []byte) (int, error) { p.answered(); return len(b), nil }
+
+// Other goroutines, such as the loop, run between requests that came with one read. Go's server
+// answers these by itself.
+//
+// Rules: P-71
+func TestRequestsTakeTurns(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const requests = 100
+	s, ln := &Server{log: slog.New(slog.DiscardHandler)}, make(pipes, 1)
+	s.sessions.WriteTimeout = time.Hour
+	var answers atomic.Int64
+	_, far := net.Pipe()
+	ln <- pipelined{far, strings.NewReader(strings.Repeat("OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", requests)), func() { answers.Add(1) }}
+	close(ln)
+	_ = s.newHTTP(nil, time.Hour, s.ignoreBodies).Serve(&visits{ln, &service{server: s}, newGate(1, Admission{})}) // ends with ln
+	turns := 0
+	for ; answers.Load() < requests; turns++ {
+		runtime.Gosched()
+	}
+	if turns < requests/2 {
+		t.Errorf("we ran %d times during %d requests", turns, requests)
 	}
 }

@@ -111,7 +111,6 @@ type visitorKey struct{}
 func (svc *service) trustProxies() {
 	s, next := svc.server, svc.limitDownloads(svc.http.Handler)
 	var warned sync.Once
-	svc.http.ConnState = s.ignoreBodies
 	svc.http.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {
 		return context.WithValue(ctx, visitorKey{}, visitorOf(nc))
 	}

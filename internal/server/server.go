@@ -23,6 +23,7 @@ import (
 	"parley/internal/loop"
 	"parley/internal/room"
 	"parley/internal/session"
+	"parley/internal/wire"
 )
 
 // Connections with a place do not get these reserved descriptors. The program itself
@@ -69,6 +70,7 @@ type Server struct {
 	maxVisits int
 	proxies   Proxies
 	headers   chan struct{} // places of connections whose PROXY header has not arrived
+	turns     wire.Turns    // of all connections that the loop does not poll
 	// certificate and secure are nil without TLS.
 	certificate *certificate
 	secure      *tls.Config

@@ -172,9 +172,9 @@ func (svc *service) host(nc net.Conn, at place) {
 	s.loop.Serve(nc, func(c *loop.Conn) loop.Peer { return s.admit(svc, c, remote, svc.encrypts(nc), at) })
 }
 
-// patient adds a write timeout to a connection that the loop does not poll.
+// patient adds a write timeout and a share of the processors to a connection that the loop does not poll.
 func (svc *service) patient(nc net.Conn) *wire.Patient {
-	p := &wire.Patient{Conn: nc, Timeout: svc.server.sessions.WriteTimeout}
+	p := &wire.Patient{Conn: nc, Timeout: svc.server.sessions.WriteTimeout, Share: svc.server.turns.Share()}
 	if svc.secure != nil {
 		p.MaxRead = maxTLSRead
 	}

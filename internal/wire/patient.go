@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -20,6 +19,8 @@ type Patient struct {
 	// MaxRead is like a read deadline in bytes: reads fail after so many, until the caller sets
 	// the read deadline again. It limits what TLS collects within one call. 0 is no limit.
 	MaxRead int
+	// Share, if not nil, makes each read wait for a turn before the caller works on it.
+	Share *Share
 	// BeforeClose, if not nil, gets the socket once, just before it is closed.
 	BeforeClose func(fd uintptr)
 
@@ -34,9 +35,7 @@ type Patient struct {
 // NetConn returns the connection below.
 func (p *Patient) NetConn() net.Conn { return p.Conn }
 
-// Read lets other goroutines run before the caller works on what it has read. Go's scheduler has
-// no priorities. If hundreds of connections send requests or tiny frames without a pause, each could
-// otherwise run for 10 ms before the loop does. The whole chat would wait.
+// Read keeps to MaxRead and Share.
 func (p *Patient) Read(b []byte) (int, error) {
 	if p.MaxRead > 0 {
 		left := p.MaxRead - int(p.read.Load())
@@ -47,7 +46,9 @@ func (p *Patient) Read(b []byte) (int, error) {
 	}
 	n, err := p.Conn.Read(b)
 	p.read.Add(int64(n))
-	runtime.Gosched()
+	if n > 0 && p.Share != nil {
+		p.Share.Wait(n)
+	}
 	return n, err
 }
 
