@@ -295,6 +295,8 @@ func TestLongHandshake(t *testing.T) {
 	opts := options()
 	opts.TLSListen, opts.Web = "127.0.0.1:0", "127.0.0.1:0"
 	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
+	log := new(notes)
+	opts.Log = slog.New(slog.NewTextHandler(log, nil))
 	_, addrs := start(t, opts)
 	for _, names := range []int{2000, 20_000} {
 		long := &tls.Config{InsecureSkipVerify: true, NextProtos: slices.Repeat([]string{"x"}, names)}
@@ -305,6 +307,7 @@ func TestLongHandshake(t *testing.T) {
 			}
 		}
 	}
+	await(t, "a line in the log", func() bool { return log.has(`msg="no TLS handshake"`) })
 	costly := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP521, tls.CurveP384}}
 	if c, err := tls.Dial("tcp", addrs["tls"], costly); err == nil {
 		c.Close()

@@ -75,16 +75,17 @@ type Server struct {
 	certificate *certificate
 	secure      *tls.Config
 
-	stats         session.Stats
-	refusals      atomic.Uint64 // refused connections
-	refusalLogged seldom
-	foreignLogged seldom
-	headerLogged  seldom
-	overBudget    atomic.Uint64 // refused commands
-	budgetLogged  seldom
-	memoryDrops   atomic.Uint64 // messages that inboxes lost because of the memory limit
-	memoryCuts    atomic.Uint64 // sessions disconnected because of it
-	reliefLogged  seldom
+	stats           session.Stats
+	refusals        atomic.Uint64 // refused connections
+	refusalLogged   seldom
+	foreignLogged   seldom
+	headerLogged    seldom
+	handshakeLogged seldom
+	overBudget      atomic.Uint64 // refused commands
+	budgetLogged    seldom
+	memoryDrops     atomic.Uint64 // messages that inboxes lost because of the memory limit
+	memoryCuts      atomic.Uint64 // sessions disconnected because of it
+	reliefLogged    seldom
 
 	// Owned by the loop.
 	peers    map[peer]struct{} // everybody who is connected

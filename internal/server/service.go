@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -162,7 +163,9 @@ func (svc *service) host(nc net.Conn, at place) {
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)
 		defer cancel()
 		if err := secure.HandshakeContext(ctx); err != nil {
-			s.log.Debug("no TLS handshake", "service", svc.name, "remote", remote.String(), "error", err)
+			if !errors.Is(err, io.EOF) && s.handshakeLogged.due() { // a health check sends nothing
+				s.log.Info("no TLS handshake", "service", svc.name, "remote", remote.String(), "error", excerpt(err.Error()))
+			}
 			_ = nc.Close()
 			at.leave()
 			return

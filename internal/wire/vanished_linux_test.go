@@ -134,7 +134,7 @@ func TestNoSignatureAfterAClose(t *testing.T) {
 		t.Errorf("before the close: %v", err)
 	}
 	client.Close()
-	for !p.HungUp() {
+	for began := time.Now(); !p.HungUp() && time.Since(began) < 10*time.Second; {
 		runtime.Gosched()
 	}
 	if _, err := s.Sign(nil, nil, nil); err == nil {
