@@ -48,7 +48,8 @@ const notAllowed = "not_allowed"
 
 // gate counts connections and limits them (P-72, P-75, P-76).
 type gate struct {
-	maxGuests int // connections that the loop does not poll; 0 is no limit
+	// How many connections the memory allows, in all and of those that the loop does not poll. 0 is no limit.
+	maxOpen, maxGuests int
 
 	mu      sync.Mutex // guards the fields below, and the places
 	max     int        // in all; 0 is no limit
@@ -109,7 +110,7 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 		p.limit = "per_address"
 	case g.max > 0 && g.open >= g.max:
 		p.limit = "total"
-	case guest && g.maxGuests > 0 && g.guests >= g.maxGuests:
+	case g.maxOpen > 0 && g.open >= g.maxOpen, guest && g.maxGuests > 0 && g.guests >= g.maxGuests:
 		p.limit = "memory"
 	case limited && !g.connects.Take(time.Now(), ip, g.rules.ConnectRate):
 		p.limit = "connect_rate"

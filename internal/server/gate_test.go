@@ -41,6 +41,21 @@ func TestAdmission(t *testing.T) {
 	}
 }
 
+// Rules: P-74
+func TestMemoryLimitsConnections(t *testing.T) {
+	for guest, want := range map[bool]int{false: 2048, true: 256} {
+		s := &Server{gate: newGate(10_000, Admission{})}
+		s.shareMemory(32 << 20)
+		at := s.gate.enter(netip.Addr{}, guest)
+		for at.taken {
+			at = s.gate.enter(netip.Addr{}, guest)
+		}
+		if s.gate.open != want || at.limit != "memory" {
+			t.Errorf("guest %v: %d connections meet the limit %q, want %d", guest, s.gate.open, at.limit, want)
+		}
+	}
+}
+
 // Rules: X-13
 func TestTokenNeedsTLS(t *testing.T) {
 	s := &Server{loop: new(loop.Loop), gate: newGate(0, Admission{})}

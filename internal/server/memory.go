@@ -17,6 +17,9 @@ const (
 	// guestSize is the memory, in bytes, of an idle connection that the loop does not poll: buffers,
 	// TLS, and the stacks of goroutines. We measured 22 to 37 KiB.
 	guestSize = 32 << 10
+	// waiterSize is the memory of any other connection while a goroutine waits on its behalf: for a
+	// query, for NATS or for the kernel. We measured 6 to 8 KiB.
+	waiterSize = 8 << 10
 	// unknownMemory is the limit if the system does not report its memory.
 	unknownMemory = 1 << 30
 )
@@ -31,14 +34,15 @@ func sessionMemory(limit, outboxLimit int) int {
 	return limit/2 - session.SharedBlocks(outboxLimit)
 }
 
-// shareMemory limits connections that the loop does not poll. In the chat they get a quarter of
-// the memory limit, at the page a sixteenth. If the program exceeded its limit with them, the
-// garbage collector would run all the time, and the whole chat would wait.
+// shareMemory limits the number of connections. Those that the loop does not poll get a quarter of
+// the memory limit in the chat, and a sixteenth at the page. The others need little, but all may
+// wait at once. If the program exceeded its limit with them, the garbage collector would run all
+// the time, and the whole chat would wait.
 func (s *Server) shareMemory(limit int) {
 	if limit == 0 {
 		return
 	}
-	s.gate.maxGuests = limit / 4 / guestSize
+	s.gate.maxOpen, s.gate.maxGuests = limit/2/waiterSize, limit/4/guestSize
 	s.maxVisits = min(s.maxVisits, limit/16/guestSize)
 }
 
