@@ -53,6 +53,7 @@ type Server struct {
 	outside  room.Outside
 	sessions session.Options
 	room     room.Room
+	partRoom func()               // ends the waits of sessions for the disk or for other nodes
 	cluster  *cluster.Room        // nil where the server is alone
 	history  *history.Log         // nil in a cluster
 	commits  prometheus.Histogram // the time until the history's groups are on disk
@@ -188,7 +189,7 @@ func (s *Server) openRoom(opts Options) (err error) {
 		return &OptionError{"history", err.Error()}
 	}
 	alone = room.NewAlone(s.outside, s.history)
-	s.room = alone
+	s.room, s.partRoom = alone, alone.Hurry
 	s.sessions.CanSearch = opts.History != ""
 	return nil
 }
@@ -221,17 +222,8 @@ func (s *Server) openCluster(opts Options) (err error) {
 	if s.cluster, err = cluster.Open(s.accepting, opts.Cluster); err != nil {
 		return fmt.Errorf("--cluster: %w", err)
 	}
-	s.room = room.NewTogether(s.outside, s.cluster, s.cluster.History())
+	s.room, s.partRoom = room.NewTogether(s.outside, s.cluster, s.cluster.History()), s.cluster.Disconnect
 	return nil
-}
-
-// partRoom ends the waits of sessions for the disk or for other nodes.
-func (s *Server) partRoom() {
-	if alone, ok := s.room.(*room.Alone); ok {
-		alone.Hurry()
-	} else if s.cluster != nil {
-		s.cluster.Disconnect()
-	}
 }
 
 // closeRoom closes the cluster or the history, after everybody has left. ctx is that of
