@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -16,6 +17,13 @@ var leaving = []*conform.Check{
 		Hint:       "Remove the client and its name from the collection when the loop that reads its lines has ended.",
 		Needs:      []string{"login"},
 		TestServer: func(t *conform.ServerT) { nameFreeAfter(t, (*conform.Peer).Close) },
+	},
+	{
+		ID: "name-free-in-any-state", Rule: proto.P11, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
+		Title:      "A closed connection's name is also free after a second login, in sync mode and during a block for spam",
+		Hint:       "Remove the client under its present name as soon as its stream ends. Do not wait for its inbox or its block.",
+		Needs:      []string{"name-free-after-close", "rename", "sync-mode", "spam-eleventh-refused"},
+		TestServer: nameFreeInAnyState,
 	},
 	{
 		ID: "name-free-after-reset", Rule: proto.P11, Phase: conform.Last, Step: leavesFrom, Points: 2,
@@ -73,6 +81,34 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 	alice, bob := t.Connect("alice"), member(t, "bob")
 	alice.PassOver(isMessage)
 	leave(bob)
+	inherits(t, alice, bob)
+}
+
+func nameFreeInAnyState(t *conform.ServerT) {
+	alice := t.Connect("alice")
+	alice.PassOver(isMessage)
+	for i, state := range []struct {
+		note  string
+		enter func(bob *conform.Peer)
+	}{
+		{"Bob logs in a second time.", func(bob *conform.Peer) {
+			bob.Name = t.Name("robert")
+			login(bob, bob.Name, "loginok")
+		}},
+		{"Bob switches to sync mode.", func(bob *conform.Peer) { mode(bob, "sync") }},
+		{"Bob sends eleven messages, so the server blocks him.", func(bob *conform.Peer) { burst(t, bob) }},
+	} {
+		bob := member(t, fmt.Sprint("bob", i+1))
+		bob.PassOver(isMessage)
+		t.Note("%s", state.note)
+		state.enter(bob)
+		bob.Close()
+		inherits(t, alice, bob)
+	}
+}
+
+// inherits lets alice take the name of bob, who has just left.
+func inherits(t *conform.ServerT, alice, bob *conform.Peer) {
 	within := afterLeaving(t)
 	t.Note("Bob has disconnected. Alice tries to take his name, for %v.", within)
 	takes(t, alice, bob.Name, within)

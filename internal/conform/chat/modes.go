@@ -88,19 +88,6 @@ var modes = []*conform.Check{
 		TestServer: inboxBelongsToConnection,
 	},
 	{
-		ID: "name-free-in-sync-mode", Rule: proto.P11, Phase: conform.Alone, Step: conform.ExtraStep,
-		Title:  "After a connection in sync mode has closed, its name is free",
-		Hint:   "Remove the client when its stream ends, in either mode. Do not keep it for its inbox.",
-		Strict: true,
-		Needs:  []string{"sync-mode", "name-free-after-close"},
-		TestServer: func(t *conform.ServerT) {
-			nameFreeAfter(t, func(p *conform.Peer) {
-				mode(p, "sync")
-				p.Close()
-			})
-		},
-	},
-	{
 		ID: "switch-loses-nothing", Rule: proto.P42, Also: []proto.Rule{proto.P41, proto.P53}, Phase: conform.Last, Step: conform.ExtraStep,
 		Title:      "If the mode changes while others publish messages, no message is lost or duplicated",
 		Hint:       "Reading the mode, delivering a message, changing the mode and emptying the inbox must use the same lock.",

@@ -51,6 +51,7 @@ type member struct {
 	second    time.Time // when counting began
 	delivered int
 	synced    bool // has sent sync
+	renamed   bool // has logged in more than once
 
 	lost bool // only the connection is left of this client, because its goroutine has "died"; belongs to that
 }
@@ -103,7 +104,7 @@ func (c *chat) serve(conn net.Conn) error {
 	var writer sync.WaitGroup
 	writer.Go(func() { m.out.write(conn) })
 	err := c.converse(m)
-	if c.has("names-free-late") || c.has("sync-names-free-late") && m.synced {
+	if c.freesLate(m) {
 		pause(late)
 	}
 	switch {
@@ -117,6 +118,16 @@ func (c *chat) serve(conn net.Conn) error {
 	writer.Wait()
 	hangUp(conn, c.flaws)
 	return err
+}
+
+// freesLate reports whether a flawed server delays the removal of m.
+func (c *chat) freesLate(m *member) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.has("names-free-late") ||
+		c.has("sync-names-free-late") && m.synced ||
+		c.has("second-names-free-late") && m.renamed ||
+		c.has("blocked-names-free-late") && time.Now().Before(m.spam.until)
 }
 
 // lingering is how long the server keeps reading after it has ended a connection (P-15).

@@ -123,7 +123,7 @@ func (c *chat) login(m *member, name string) string {
 	if !c.has("second-login-keeps-the-name") || !m.authorized {
 		m.name = name
 	}
-	m.authorized = true
+	m.renamed, m.authorized = m.authorized, true
 	if c.has("announces-logins") {
 		c.publish(m, "msg server "+name+" has joined")
 	}

@@ -49,7 +49,9 @@ var chatFlaws = []flaw{
 	{"names-stay-taken", proto.P11, "name-free-after-close", "never releases a name"},
 	{"ghost-after-reset", proto.P11, "users-gone-after-reset", "does not remove a client whose connection was reset"},
 	{"only-logins-leave", proto.P11, "users-gone-without-a-line", "removes only clients that have logged in"},
-	{"sync-names-free-late", proto.P11, "name-free-in-sync-mode", "releases the name of a client in sync mode more than two seconds late"},
+	{"sync-names-free-late", proto.P11, "name-free-in-any-state", "releases the name of a client in sync mode more than two seconds late"},
+	{"second-names-free-late", proto.P11, "name-free-in-any-state", "releases the name from a client's second login more than two seconds late"},
+	{"blocked-names-free-late", proto.P11, "name-free-in-any-state", "releases the name of a client that is blocked for spam more than two seconds late"},
 	{"names-free-late", proto.P11, "name-free-after-close", "releases a name more than two seconds after its connection has closed"},
 	{"two-winners", proto.P26, "name-race", "checks whether a name is free and takes it in two steps, without a lock"},
 
