@@ -49,7 +49,7 @@ var spam = []*conform.Check{
 		ID: "spam-steady-talk", Rule: proto.P60, Step: conform.ExtraStep,
 		Title:      "One message every 150 ms is never refused",
 		Hint:       "Count only the messages of the last second. A count that never decreases refuses everybody in the end.",
-		Needs:      []string{"msg-answered", "msg-reaches-others"},
+		Needs:      []string{"spam-eleventh-refused", "msg-answered", "msg-reaches-others"},
 		TestServer: spamSteadyTalk,
 	},
 	{

@@ -170,7 +170,7 @@ func (w *wrong) answer(g *guest, line string) string {
 		return ""
 	case command == "help":
 		return "supported login msg privmsg users help joke"
-	case command == "joke":
+	case command == "joke" && w.flaw != "bare":
 		return "joke There are 10 kinds of people."
 	case command == "users":
 		return w.users()
@@ -258,7 +258,7 @@ func (w *wrong) spams(g *guest) bool {
 }
 
 func (w *wrong) say(g *guest, text string) string {
-	refused := w.spams(g)
+	refused := w.flaw != "bare" && w.spams(g)
 	w.stuck = refused && w.flaw == "locks-at-spam"
 	if refused && w.flaw != "delivers-refused" {
 		return "msgerr spam"
@@ -386,6 +386,21 @@ func TestStudentsServerPasses(t *testing.T) {
 	} {
 		if !strings.Contains(told[id], says) {
 			t.Errorf("%s: %q does not say %q", id, told[id], says)
+		}
+	}
+}
+
+// A course may reward optional parts, so a server must not pass their checks without them.
+func TestBareServerPassesNothingOptional(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "bare"), SpamBlock: block}
+	for _, c := range chat.Checks() {
+		if c.Step == conform.ExtraStep && c.Points == 0 && !c.Strict {
+			opts.Only = append(opts.Only, c.ID)
+		}
+	}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if slices.Contains(opts.Only, r.Check.ID) && !r.Excused {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
 		}
 	}
 }
