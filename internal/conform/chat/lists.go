@@ -182,19 +182,32 @@ func awaitGone(t *conform.ServerT, alice *conform.Peer, name string) {
 		"it was still there %v after bob's connection had ended", afterLeaving(t))
 }
 
+// usersGoneWithoutALine finds bob's name by comparing lists, because he must send nothing.
 func usersGoneWithoutALine(t *conform.ServerT) {
 	alice := member(t, "alice")
 	alice.PassOver(isMessage)
-	before, bob := namesAsked(alice), t.Dial("bob")
-	var fresh []string
-	for range t.Attempts("bob to be in the list", t.Timeout()) {
-		if fresh = slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) }); len(fresh) > 0 {
-			break
+	for round := range rounds {
+		before, bob := namesAsked(alice), t.Dial(fmt.Sprint("bob", round+1))
+		awaitMember(t, alice, bob) // until then, the only new name may be that of a stranger
+		fresh := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) })
+		bob.Close()
+		if len(fresh) == 1 {
+			awaitGone(t, alice, fresh[0])
+			return
+		}
+		t.Note("The new names in the list are %q, so this is repeated.", fresh)
+	}
+	t.Skip("it requires the name of bob, but he was never the only new client in the list")
+}
+
+// awaitMember lets alice publish messages until one reaches bob.
+func awaitMember(t *conform.ServerT, alice, bob *conform.Peer) {
+	for range t.Attempts("a message to reach "+bob.Who, t.Timeout()) {
+		publish(t, alice, t.Text("who is there?"))
+		if _, ok := bob.Line(conform.Poll); ok {
+			bob.Ignore()
+			return
 		}
 	}
-	if len(fresh) != 1 {
-		t.Skip("it requires the name of bob, but the new names in the list are %q", fresh)
-	}
-	bob.Close()
-	awaitGone(t, alice, fresh[0])
+	t.Skip("it requires that public messages reach a silent client: see member-before-speaking")
 }

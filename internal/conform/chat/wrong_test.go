@@ -31,6 +31,7 @@ type wrong struct {
 	given  int
 	recent []time.Time // messages of all clients, for one flaw
 	stuck  bool        // a lock is never released
+	listed bool        // users has been answered
 	kept   map[string][]string
 }
 
@@ -63,6 +64,9 @@ func startWrong(t *testing.T, flaw string) (address string) {
 			conn, err := ln.Accept()
 			if err != nil {
 				return
+			}
+			if flaw == "stranger" {
+				<-time.After(80 * time.Millisecond) // P-12 allows that
 			}
 			g := w.enter(conn)
 			w.running.Go(func() { g.write() })
@@ -193,6 +197,10 @@ func (w *wrong) users() string {
 	for _, g := range w.guests {
 		names = append(names, g.name)
 	}
+	if w.flaw == "stranger" && w.listed { // joins right after the first list, and stays
+		names = append(names, "stranger")
+	}
+	w.listed = true
 	slices.Sort(names)
 	return "users " + strings.Join(names, " ")
 }
@@ -415,6 +423,14 @@ func TestOnlyHelpIsMissing(t *testing.T) {
 		if failed := r.Status != conform.Passed && r.Status != conform.Remark; failed != (r.Check.ID == "help") {
 			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
 		}
+	}
+}
+
+// A stranger may join while the checker's silent client is not in the list yet.
+func TestStrangerIsNotTheSilentClient(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}
+	if r := runAlone(t, "users-gone-without-a-line", opts); r.Status != conform.Passed {
+		t.Errorf("%s: %s; expected %s", r.Status, r.Message, r.Expected)
 	}
 }
 
