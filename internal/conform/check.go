@@ -53,6 +53,10 @@ type Check struct {
 	Access Access
 	Needs  []string // the ids of checks without which this one means nothing
 
+	// Unrewarded marks the checks of a part that the assignment does not even suggest. They earn
+	// nothing if a course gives points for optional parts.
+	Unrewarded bool
+
 	// Vital marks the check, at most one of a target, that shows whether a server still
 	// works. If it passes and later fails, checks that need it are skipped.
 	Vital bool

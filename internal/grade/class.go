@@ -46,18 +46,15 @@ type Step struct {
 	worth   int            // their sum
 }
 
-// add adds a check. If the course has chosen the step's points, optional checks count too. Those of
-// a server's sync mode never do, because the assignment does not suggest it.
+// add adds a check. If the course has chosen the step's points, optional checks count too.
 func (s *Step) add(c *conform.Check, chosen bool) {
 	weight := c.Points
-	if chosen && (c.Target != conform.Server || !slices.Contains(syncRules, c.Rule)) {
+	if chosen && !c.Unrewarded {
 		weight = max(weight, 1)
 	}
 	s.weights[c.ID] = weight
 	s.worth += weight
 }
-
-var syncRules = []proto.Rule{proto.P41, proto.P42, proto.P53, proto.P54}
 
 // Student has the grades of one submission.
 type Student struct {
