@@ -54,7 +54,7 @@ there is no answer.`,
 func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader) error {
 	lines, read := bufio.NewScanner(text), make(chan bool, 1)
 	// Nobody waits for a read at the end, because nothing can interrupt it.
-	next := func() { read <- scanText(lines) }
+	next := func() { read <- lines.Scan() }
 	for online := false; ; {
 		select {
 		case <-ctx.Done():
@@ -70,6 +70,10 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			if err != nil {
 				return err
 			}
+			if strings.TrimSpace(line) == "" {
+				go next()
+				continue
+			}
 			u.Send(&uplink.Request{Command: uplink.Message(to, line), Patient: true})
 		case event := <-u.Events():
 			status, _ := event.(uplink.Status)
@@ -84,14 +88,4 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			}
 		}
 	}
-}
-
-// scanText advances to the next line that is not blank.
-func scanText(lines *bufio.Scanner) bool {
-	for lines.Scan() {
-		if line, err := chat.InputLine(lines.Text()); err != nil || strings.TrimSpace(line) != "" {
-			return true
-		}
-	}
-	return false
 }
