@@ -35,73 +35,36 @@ export function pieces(text, visible = text.length) {
   return found;
 }
 
-/** Characters of a long text that are visible until the user asks for all. */
-const folded = 1000;
-
-/**
- * Long texts in one view share this many characters, but each gets minFolded.
- * A browser takes seconds to lay out a million letters that alternate between two scripts.
- */
-const foldedTogether = 200_000;
-const minFolded = 100;
-/**
- * The browser looks for a font for each new character. Beyond so many different ones, the texts
- * that bring more share foldedRare characters, but each gets minRare.
- */
-const maxDifferent = 5000;
-const foldedRare = 10_000;
-const minRare = 10;
-/** The scripts in wide use (UAX #31, table 5), and the characters that all scripts share. */
-const usual =
-  "Zyyy Zinh Arab Armn Beng Bopo Cyrl Deva Ethi Geor Grek Gujr Guru Hang Hani Hebr Hira Kana Khmr Knda Laoo Latn Mlym Mymr Orya Sinh Taml Telu Thaa Thai Tibt"
-    .split(" ")
-    .map((script) => `\\p{sc=${script}}`)
-    .join("");
-/**
- * A text is folded where one of these matches ends: after 10 marks on one letter, or 20 characters
- * of other scripts. Some of those take 30 times as long to lay out as the slowest usual ones.
- */
-const costly = [/[\p{M}\p{Cf}]{10}(?=[\p{M}\p{Cf}])/u, new RegExp(`^(?:[${usual}]*[^${usual}]){20}[${usual}]*(?=[^${usual}])`, "u")];
-
-/**
- * Returns how many characters each long text gets among these texts.
- * @param {string[]} texts
- */
-export function shareOf(texts) {
-  const long = texts.filter((text) => text.length > minFolded);
-  if (long.reduce((sum, text) => sum + Math.min(text.length, folded), 0) <= foldedTogether) return folded;
-  return Math.max(minFolded, Math.floor(foldedTogether / long.length));
-}
+/** A text is folded after one of these numbers of characters. The first needs no measurement. */
+const folds = [10, 30, 60, 125, 250, 500, 1000];
+/** The milliseconds that one text may take. A new width lays out all texts of a view again. */
+const maxEach = 2;
+/** A slow measurement is repeated, because the browser may have loaded a font or been interrupted. */
+const attempts = 4;
+/** The milliseconds after which measuring stops. */
+const maxTogether = 1000;
 
 /**
  * Returns how many characters are visible of each of the texts that appear at once. Every view
- * of messages must ask, or the messages of one sender can freeze the page.
+ * of messages must ask, or the messages of one sender can freeze the page (decision 53).
+ * The texts grow in turns, so that slow ones cannot use up the time before the others have a turn.
  * @param {string[]} texts exactly as the view shows them
- * @param {number} [most] characters of each
+ * @param {(text: string, visible: number) => number} measure returns the milliseconds for a text's beginning
  */
-export function visibleOf(texts, most = folded) {
-  const share = Math.min(most, shareOf(texts));
-  const letters = texts.map((text) => new Set(text.slice(0, share).replace(/[\t -~]+/g, "")));
-  const seen = new Set();
-  const rare = new Set();
-  // Ordinary texts have few different letters, so they come first.
-  for (const own of [...letters].sort((a, b) => a.size - b.size)) {
-    const fresh = [...own].filter((letter) => !seen.has(letter));
-    if (seen.size + fresh.length > maxDifferent) rare.add(own);
-    else for (const letter of fresh) seen.add(letter);
+export function visibleOf(texts, measure) {
+  const all = texts.map((text) => ({ text, fold: 0, failed: 0 }));
+  const queue = [...all];
+  let spent = 0;
+  for (const t of queue) {
+    if (spent > maxTogether) break;
+    if (t.text.length <= folds[t.fold] || t.fold === folds.length - 1 || t.failed === attempts) continue;
+    const took = measure(t.text, folds[t.fold + 1]);
+    spent += Math.min(took, maxTogether / 5); // one long pause must not fold all texts
+    if (took > maxEach) t.failed++;
+    else [t.fold, t.failed] = [t.fold + 1, 0];
+    queue.push(t);
   }
-  const rareShare = Math.max(minRare, Math.min(minFolded, Math.floor(foldedRare / rare.size)));
-  return letters.map((own, i) => cheapOf(texts[i], rare.has(own) ? rareShare : share));
-}
-
-/**
- * Returns how many of a text's first characters are not {@link costly}.
- * @param {string} text
- * @param {number} most
- */
-function cheapOf(text, most) {
-  const found = costly.map((form) => form.exec(text.slice(0, most)));
-  return Math.min(...found.map((match) => (match ? match.index + match[0].length : most)));
+  return all.map((t) => folds[t.fold]);
 }
 
 /**

@@ -108,22 +108,33 @@ test("completion goes through all matching names", () => {
   assert.equal(findCompletion("x", 1, ["bob"]), null);
 });
 
-test("many short texts of different letters are folded, but not the ordinary ones among them", () => {
-  const letters = (i) => String.fromCodePoint(...Array.from({ length: 20 }, (_, k) => 0x4e00 + 20 * i + k));
-  const texts = Array.from({ length: 1000 }, (_, i) => letters(i));
-  assert.deepEqual(visibleOf([...texts, "plain text of more than twenty different letters", "привет"]).slice(-3), [13, 1000, 1000]);
-  assert.equal(visibleOf(texts.slice(0, 200))[0], 1000);
+/** Pretends that each "#" takes a tenth of a millisecond, and that all else is free. */
+const hashes = (text, visible) => (text.slice(0, visible).split("#").length - 1) / 10;
+
+test("a text is folded before it becomes slow", () => {
+  const texts = ["x".repeat(5000), "#".repeat(5000), "x".repeat(300) + "#".repeat(300), "#".repeat(20)];
+  assert.deepEqual(visibleOf(texts, hashes), [1000, 10, 250, 30]);
 });
 
-test("a text is folded where a letter has too many marks", () => {
-  assert.deepEqual(visibleOf([`ab${"\ua9c0\ufe00".repeat(400)}`, `a${"\u0301".repeat(10)}`.repeat(20)]), [12, 1000]);
+test("a few slow measurements at each length do not fold a text", () => {
+  let calls = 0;
+  const interrupted = () => (++calls % 4 === 0 ? 0.1 : 20);
+  assert.deepEqual(visibleOf(["x".repeat(1000)], interrupted), [1000]);
 });
 
-test("a text is folded after 20 characters of unusual scripts", () => {
-  const usual = "Tiếng Việt, русский, עברית, தமிழ், 日本語のテキスト 👩‍💻 ".repeat(15);
-  assert.deepEqual(visibleOf(["\u1a5e\u1954".repeat(500), "\u13a0 ".repeat(20), usual]), [20, 1000, 1000]);
+test("one long pause does not fold the texts", () => {
+  const times = [5000];
+  const paused = () => times.pop() ?? 0.1;
+  assert.deepEqual(visibleOf(["x".repeat(100), "y".repeat(100)], paused), [125, 125]);
 });
 
-test("texts that fit together are not folded earlier, however many they are", () => {
-  assert.equal(visibleOf([...Array(950).fill("x".repeat(112)), "x".repeat(900)]).at(-1), 1000);
+test("measuring stops after a second, and the texts have had equal turns", () => {
+  let spent = 0;
+  const measure = (text, visible) => {
+    spent += hashes(text, visible);
+    return hashes(text, visible);
+  };
+  const visible = visibleOf([...Array(100).fill("#".repeat(1000)), "x".repeat(100)], measure);
+  assert.ok(spent < 1010, `${spent} ms`);
+  assert.deepEqual(visible.slice(-2), [10, 125]);
 });
