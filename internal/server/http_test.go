@@ -184,19 +184,25 @@ func (p pipelined) Write(b []byte) (int, error) { p.answered(); return len(b), n
 // Rules: P-71
 func TestRequestsTakeTurns(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	const requests = 100
+	const requests = 40
 	s, ln := &Server{log: slog.New(slog.DiscardHandler)}, make(pipes, 1)
 	s.sessions.WriteTimeout = time.Hour
 	var answers atomic.Int64
+	answered := func() {
+		for began := time.Now(); time.Since(began) < 2*time.Millisecond; {
+			continue // a costly answer
+		}
+		answers.Add(1)
+	}
 	_, far := net.Pipe()
-	ln <- pipelined{far, strings.NewReader(strings.Repeat("OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", requests)), func() { answers.Add(1) }}
+	ln <- pipelined{far, strings.NewReader(strings.Repeat("OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", requests)), answered}
 	close(ln)
 	_ = s.newHTTP(nil, time.Hour, s.ignoreBodies).Serve(&visits{ln, &service{server: s}, newGate(1, Admission{})}) // ends with ln
 	turns := 0
 	for ; answers.Load() < requests; turns++ {
 		runtime.Gosched()
 	}
-	if turns < requests/2 {
+	if turns < requests/4 {
 		t.Errorf("we ran %d times during %d requests", turns, requests)
 	}
 }

@@ -4,27 +4,31 @@ import (
 	"container/heap"
 	"runtime"
 	"sync"
+	"time"
 )
 
 // Turns shares the processors among the connections that are not polled by the loop.
 //
 // Go's scheduler has no priorities. If thousands of connections send key updates, tiny frames or
 // requests, the loop waits behind all of them, and so does the whole chat. Here they wait outside
-// the scheduler, and enter it a few at a time. Their order is that of fair queueing (Demers, Keshav
-// and Shenker, 1989): all get equally many bytes, so a short line passes a flood.
+// the scheduler, and enter it a few at a time. Their order is that of self-clocked fair queueing
+// (Golestani, 1994): all get equally many bytes, and a short line passes a flood.
 //
 // The zero value is ready for use.
 type Turns struct {
-	mu      sync.Mutex // guards all below, and every Share
-	leading bool       // a goroutine is about to admit the next ones
-	clock   float64    // bytes that a connection would have got if it had always waited
-	waiting queue
+	mu       sync.Mutex // guards the fields below, and every Share
+	starting int        // admitted goroutines that have not run yet
+	clock    int64      // where the turn of a newcomer begins, in bytes
+	waiting  queue
+
+	// yieldAt is when other goroutines must run again. The last to start of a batch owns it.
+	yieldAt time.Time
 }
 
 // Share is the part of one connection in its [Turns].
 type Share struct {
 	turns *Turns
-	end   float64 // of its latest turn, on the clock
+	end   int64 // of its latest turn, on the clock
 }
 
 // Share returns the share of a new connection.
@@ -35,55 +39,78 @@ const (
 	batch = 4 << 10
 	// overhead is added to each turn, because even one byte needs a system call.
 	overhead = 32
+	// headStart is how many bytes of a quiet connection pass all who wait. Without it, a short line
+	// would wait for thousands whose turns end at the same time.
+	headStart = 1 << 10
+)
+
+// Batches follow each other for as long as other goroutines took last, within these bounds. So
+// neither side starves the other, however many goroutines it has.
+const (
+	minSlice = 2 * time.Millisecond
+	maxSlice = 100 * time.Millisecond
 )
 
 // Wait returns when the caller may work on size bytes. Nothing needs to be released afterwards, so
-// a caller that blocks delays nobody.
-//
-// One caller leads. It lets all goroutines run that are ready, and so the previous batch. Then it
-// admits the next batch, and makes the first one behind that the leader.
+// a caller that blocks delays nobody. The last to start of a batch admits the next batch.
 func (s *Share) Wait(size int) {
-	size += overhead
-	if leads := s.join(size); leads != nil && !<-leads {
+	t := s.turns
+	if admitted := s.join(size + overhead); admitted != nil {
+		<-admitted
+	}
+	if !t.startsLast() {
 		return
 	}
-	runtime.Gosched()
-	s.turns.admit(batch - size)
+	if began := time.Now(); began.After(t.yieldAt) {
+		runtime.Gosched()
+		now := time.Now()
+		t.yieldAt = now.Add(min(max(now.Sub(began), minSlice), maxSlice))
+	}
+	t.admit()
 }
 
-// join returns nil if the caller leads. Otherwise the channel tells later whether it does.
-func (s *Share) join(size int) <-chan bool {
+// join returns a channel that is closed when the caller is admitted, or nil if that is now.
+func (s *Share) join(size int) <-chan struct{} {
 	t := s.turns
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.leading {
-		t.leading = true
+	if t.starting == 0 {
+		t.starting = 1
 		return nil
 	}
-	s.end = max(s.end, t.clock) + float64(size)
-	w := waiter{s.end, size, make(chan bool, 1)}
+	s.end = max(s.end, t.clock) + int64(size)
+	w := waiter{s.end, size, make(chan struct{})}
 	heap.Push(&t.waiting, w)
-	return w.leads
+	return w.admitted
 }
 
-func (t *Turns) admit(room int) {
+// startsLast counts a goroutine as started, unless it is the last one. That counts until admit.
+func (t *Turns) startsLast() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for len(t.waiting) > 0 {
-		w := heap.Pop(&t.waiting).(waiter)
-		t.clock += float64(w.size) / float64(len(t.waiting)+1)
-		room -= w.size
-		if w.leads <- room < 0; room < 0 {
-			return
-		}
+	if t.starting == 1 {
+		return true
 	}
-	t.leading = false
+	t.starting--
+	return false
+}
+
+func (t *Turns) admit() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.starting = 0
+	for room := batch; room > 0 && len(t.waiting) > 0; t.starting++ {
+		w := heap.Pop(&t.waiting).(waiter)
+		t.clock = max(t.clock, w.end-headStart)
+		room -= w.size
+		close(w.admitted)
+	}
 }
 
 type waiter struct {
-	end   float64
-	size  int
-	leads chan bool
+	end      int64
+	size     int
+	admitted chan struct{}
 }
 
 // queue is a [heap.Interface] of waiters, the earliest end first.

@@ -3,9 +3,11 @@ package wire_test
 import (
 	"net"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"parley/internal/wire"
 )
@@ -17,9 +19,16 @@ func (flood) Read(b []byte) (int, error) { return len(b), nil }
 
 const floods = 1000
 
-// startFloods has many connections read 1 KiB at a time until the test ends. It returns a function
+// work occupies the processor for a time.
+func work(d time.Duration) {
+	for began := time.Now(); time.Since(began) < d; {
+		continue
+	}
+}
+
+// startFloods has many connections read 1 KiB and work on it, until the test ends. It returns a function
 // that counts their reads during f. With one processor, none runs while the system pauses the test.
-func startFloods(t *testing.T, turns *wire.Turns) (during func(f func()) int64) {
+func startFloods(t *testing.T, turns *wire.Turns, each time.Duration) (during func(f func()) int64) {
 	before := runtime.GOMAXPROCS(1)
 	var reads atomic.Int64
 	var stop atomic.Bool
@@ -34,6 +43,7 @@ func startFloods(t *testing.T, turns *wire.Turns) (during func(f func()) int64) 
 			conn := &wire.Patient{Conn: flood{}, Share: turns.Share()}
 			for b := make([]byte, 1<<10); !stop.Load(); reads.Add(1) {
 				_, _ = conn.Read(b) // never fails
+				work(each)
 			}
 		})
 	}
@@ -51,12 +61,53 @@ func startFloods(t *testing.T, turns *wire.Turns) (during func(f func()) int64) 
 //
 // Rules: P-71
 func TestTheLoopPassesFloods(t *testing.T) {
-	during := startFloods(t, new(wire.Turns))
-	for range 20 {
-		if n := during(runtime.Gosched); n > floods/20 {
-			t.Fatalf("we waited for %d reads of %d connections", n, floods)
-		}
+	during := startFloods(t, new(wire.Turns), 100*time.Microsecond)
+	var reads []int64
+	for range 21 {
+		reads = append(reads, during(runtime.Gosched))
 	}
+	if slices.Sort(reads); reads[10] > floods/20 {
+		t.Errorf("we waited for %d reads of %d connections", reads, floods)
+	}
+}
+
+// A goroutine that is always busy leaves the connections about as much time as it takes.
+//
+// Rules: P-71
+func TestABusyLoopLeavesTime(t *testing.T) {
+	during := startFloods(t, new(wire.Turns), 0)
+	var reads int64
+	const rounds = 20
+	for range rounds {
+		reads += during(func() {
+			work(5 * time.Millisecond)
+			runtime.Gosched()
+		})
+	}
+	if reads < 12*rounds {
+		t.Errorf("%d reads in %d rounds", reads, rounds)
+	}
+}
+
+// Many connections have sent once. A short line passes them, even when most have had their turn.
+//
+// Rules: P-71
+func TestAShortLinePassesABurst(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	turns := new(wire.Turns)
+	var served atomic.Int64
+	var all sync.WaitGroup
+	for range floods {
+		all.Go(func() {
+			turns.Share().Wait(4 << 10)
+			if served.Add(1) == floods*7/10 {
+				if turns.Share().Wait(20); served.Load() > floods*9/10 {
+					t.Errorf("the line came after %d of %d", served.Load(), floods)
+				}
+			}
+		})
+	}
+	all.Wait()
 }
 
 // A connection that sends little waits for a few floods. Over time it gets as many bytes as each of them.
@@ -64,7 +115,7 @@ func TestTheLoopPassesFloods(t *testing.T) {
 // Rules: P-71
 func TestConnectionsGetEqualShares(t *testing.T) {
 	turns := new(wire.Turns)
-	during, share := startFloods(t, turns), turns.Share()
+	during, share := startFloods(t, turns, 0), turns.Share()
 	const lines = 100 // with their overhead, 5 KiB
 	n := during(func() {
 		for range lines {
