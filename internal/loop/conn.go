@@ -127,6 +127,18 @@ func (c *Conn) weigh(b []byte) int {
 	return size
 }
 
+// readLine reads at most so many bytes, and more if no line ends in them. Otherwise thousands of
+// sessions could each hold most of a line, although its end has arrived (P-74).
+func (c *Conn) readLine(most int) bool {
+	if !c.read(most) {
+		return false
+	}
+	for got := most; c.unfinished >= got && got <= longLine && c.read(most); {
+		got += most
+	}
+	return true
+}
+
 // read handles the result of one read of at most so many bytes, or lines that had to wait.
 // It reports whether there was input.
 func (c *Conn) read(most int) bool {

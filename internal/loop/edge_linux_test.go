@@ -174,6 +174,39 @@ func TestManySendMuch(t *testing.T) {
 		}
 		for _, p := range all {
 			p.send(strings.Repeat("sync\n", each))
+		}
+		for _, p := range all {
+			arrived(t, p)
+		}
+		c.send("users\n")
+		arrived(t, c)
+	})
+	if line, err := c.lines.ReadString('\n'); !strings.HasPrefix(line, "users ") {
+		t.Errorf("got %q, %v", line, err)
+	}
+}
+
+// Many clients have each sent a long line. The loop finishes one before it begins the next.
+//
+// Rules: P-74
+func TestManySendALongLine(t *testing.T) {
+	const crowd = 100
+	h := open(t, "polled")
+	c := h.dial(t)
+	var all []*client
+	for range crowd {
+		all = append(all, h.dial(t))
+	}
+	h.loop.Do(func() {
+		h.asked = func() {
+			if n := h.stats.Lines[proto.Sync].Load(); n < crowd {
+				t.Errorf("only %d lines were complete after a turn for each", n)
+			}
+		}
+		for _, p := range all {
+			p.send("sync" + strings.Repeat(" ", 8000) + "\n")
+		}
+		for _, p := range all {
 			arrived(t, p)
 		}
 		c.send("users\n")

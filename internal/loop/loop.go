@@ -52,6 +52,8 @@ const (
 	// minRead. With 15,000 of them, that takes 0.2 s.
 	readSize = 64 << 10
 	minRead  = 512
+	// longLine is how much of one line a connection may send in a turn, whatever its share is.
+	longLine = 16 << 10
 	// sweepSize is the weight of the lines that take effect until every outbox is
 	// written once. An outbox can hold the messages of two sweeps while it waits. These
 	// must not make a slow reader of its peer (P-71b).
@@ -253,7 +255,7 @@ func (l *Loop) readAll() {
 		}
 		l.turns++
 		c.queued = false
-		if before := c.peer.Queued(); c.read(most) {
+		if before := c.peer.Queued(); c.readLine(most) {
 			l.spoke = append(l.spoke, c)
 			answers += c.peer.Queued() - before
 		}
