@@ -191,12 +191,12 @@ func isPartOf(name, other string) bool {
 func (l *Log) BackedUp() int64 { return l.backedUp.Load() }
 
 // backUp writes a backup whenever one is due. At first it goes by the time of the existing
-// one, so restarts neither delay backups nor add any.
+// one, so restarts neither delay backups nor add any. A time in the future tells nothing.
 func (l *Log) backUp() {
 	removeUnfinished(l.opts.Backup)
 	var pause time.Duration
 	if info, err := os.Lstat(l.opts.Backup); err == nil && info.Mode().IsRegular() &&
-		!isPartOf(l.lock.name, l.opts.Backup) && !isForeign(l.opts.Backup) {
+		time.Until(info.ModTime()) <= MaxAhead && !isPartOf(l.lock.name, l.opts.Backup) && !isForeign(l.opts.Backup) {
 		pause = l.opts.BackupEvery - max(time.Since(info.ModTime()), 0)
 		l.backedUp.Store(info.ModTime().Unix())
 	}

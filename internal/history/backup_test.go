@@ -197,8 +197,14 @@ func TestBackupTimer(t *testing.T) {
 		t.Errorf("the backup is of %d, want %d", m.h.BackedUp(), then.Unix())
 	}
 	opts.BackupEvery = time.Hour
-	open(t, opts)
+	m = open(t, opts)
 	log.await(t, "messages=3")
+	m.say("four").Stored()
+	m.h.Close(t.Context())
+	then = time.Now().AddDate(10, 0, 0)
+	must(t, os.Chtimes(opts.Backup, then, then))
+	open(t, opts)
+	log.await(t, "messages=4")
 }
 
 // An operator has already moved the file aside, but not its log.

@@ -131,6 +131,50 @@ func TestRowAheadOfItsState(t *testing.T) {
 	}
 }
 
+// A crash loses the last messages, but not the fact that they had IDs. The clock cannot tell them.
+//
+// Rules: X-2
+func TestCrashWithAFileFromTheFuture(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, "UPDATE state SET newest = newest + 1e14")
+	m := open(t, history.Options{File: file})
+	m.say("lost").Stored()
+	given := m.h.Newest()
+	m.h.Close(t.Context())
+	edit(t, file, "DELETE FROM message WHERE id = ?1; UPDATE state SET newest = ?1 - 1", given)
+	m = open(t, history.Options{File: file})
+	if m.say("next"); m.h.Newest() <= given {
+		t.Errorf("ID %d follows %d", m.h.Newest(), given)
+	}
+}
+
+// Rules: X-7
+func TestSetBackWhileRunning(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	m.say("kept").Stored()
+	kept := m.h.Newest()
+	m.say("lost").Stored()
+	edit(t, file, "DELETE FROM message WHERE id > ?1; UPDATE state SET newest = ?1", kept)
+	m.say("next").Stored()
+	m.h.Close(t.Context())
+	if head := since(t, file, kept); head != "history 1 gap" {
+		t.Errorf("got %q", head)
+	}
+}
+
+// Rules: P-8
+func TestLongRow(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, "UPDATE message SET text = ?", strings.Repeat("\xff", 400_000))
+	must(t, history.Export(t.Context(), file, func(m history.Message) error {
+		if len(m.Line) > proto.MaxServerLine {
+			t.Errorf("a line of %d bytes", len(m.Line))
+		}
+		return nil
+	}))
+}
+
 // A file with future times causes a warning. New IDs continue above its own; new times
 // follow the clock.
 //

@@ -70,6 +70,7 @@ type Log struct {
 
 	backedUp atomic.Int64 // see [Log.BackedUp]
 	recorded atomic.Int64 // the value of unkept that the file has
+	stored   int64        // the file's newest ID after our last commit; the writer owns it
 	marked   bool         // the [gapMark] exists; one goroutine owns it, and then Close
 
 	wake    chan struct{}   // something is queued; one is enough
@@ -158,9 +159,11 @@ const (
 // load reads what the file has.
 func (l *Log) load() error {
 	// A row put in by hand may have an ID above all that a server has given.
-	const read = "SELECT max(newest, (SELECT coalesce(max(id), 0) FROM message)), at, lost, erasures FROM state"
+	const read = "SELECT max(newest, (SELECT coalesce(max(id), 0) FROM message)), newest, at, lost, erasures FROM state"
 	var newest, at int64
-	scan := func() error { return l.file.read.QueryRow(read).Scan(&newest, &at, &l.memory.lost, &l.erasures) }
+	scan := func() error {
+		return l.file.read.QueryRow(read).Scan(&newest, &l.stored, &at, &l.memory.lost, &l.erasures)
+	}
 	err := scan()
 	if errors.Is(err, sql.ErrNoRows) {
 		// A new file does not contain the messages from before its creation.
@@ -172,7 +175,9 @@ func (l *Log) load() error {
 	if newest > proto.MaxID-spareIDs {
 		return fmt.Errorf("it is damaged: its newest ID is %d, and none above %d may be given", newest, int64(proto.MaxID))
 	}
-	l.given = max(l.given, newest)
+	if newest > l.given { // after a crash, the last IDs that were given are not in the file
+		l.given = beyond(newest, l.now())
+	}
 	l.loadGap()
 	if ahead := at - l.now().UnixMilli(); ahead <= MaxAhead.Milliseconds() {
 		l.clock.last = at

@@ -40,7 +40,7 @@ func lineOf(sender string, text []byte) []byte {
 	if len(text) == 0 {
 		text = []byte("?") // there is no message without text
 	}
-	text = text[:min(len(text), proto.MaxServerLine)]
+	text = text[:min(len(text), proto.MaxServerLine/4)] // cleaning can triple it
 	return proto.AppendPublic(make([]byte, 0, len("msg  \n")+len(sender)+len(text)), sender, text)
 }
 

@@ -169,12 +169,16 @@ func (l *Log) store(group []*batch) {
 	}
 	if err == nil {
 		err = l.file.transactUntil(group[0].since.Add(lockTime), func(tx *sql.Tx) error {
-			if err := insert(context.Background(), tx, group); err != nil {
+			lost, err := l.setBack(tx)
+			if err == nil {
+				err = insert(context.Background(), tx, group)
+			}
+			if err != nil {
 				return err
 			}
 			// The file also says which messages are not in it.
 			return tx.QueryRow("UPDATE state SET newest = ?, at = ?, lost = max(lost, ?) RETURNING erasures",
-				newest.last(), newest.at, unkept).Scan(&erasures)
+				newest.last(), newest.at, max(unkept, lost)).Scan(&erasures)
 		})
 	}
 	if err == nil {
@@ -185,9 +189,21 @@ func (l *Log) store(group []*batch) {
 	}
 	if err == nil {
 		l.recorded.Store(unkept)
+		l.stored = newest.last()
 	}
 	l.settle(group, erasures, err)
 	l.opts.Committed(newest.last(), err == nil, time.Since(began))
+}
+
+// setBack returns the newest ID that the file has lost since our last commit, or 0. SQLite's command
+// .restore does that without replacing the file.
+func (l *Log) setBack(tx *sql.Tx) (lost int64, err error) {
+	var newest int64
+	if err := tx.QueryRow("SELECT newest FROM state").Scan(&newest); err != nil || newest >= l.stored {
+		return 0, err
+	}
+	l.log.Error("another program has set the history back: newer messages are lost", "file", l.opts.File)
+	return l.stored, nil
 }
 
 func insert(ctx context.Context, tx *sql.Tx, batches []*batch) error {
