@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"parley/internal/history"
+	"parley/internal/terminal"
 	"parley/proto"
 )
 
@@ -94,6 +96,7 @@ func newHistoryErase(w world) *cobra.Command {
 			if user == "" {
 				return usagef("--user is missing; name the user whose messages to erase")
 			}
+			terminal.NotifySuspend(make(chan os.Signal, 1)) // suspended, it could keep the file locked
 			removed, err := history.Erase(cmd.Context(), args[0], user)
 			wordsLeft := errors.Is(err, history.ErrWouldDelay)
 			if err != nil && !wordsLeft {
