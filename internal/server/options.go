@@ -114,7 +114,7 @@ func (e *OptionError) Error() string { return e.Option + ": " + e.Problem }
 // Reasonable bounds; a value beyond them is probably a typing error.
 const (
 	maxSpamRate = 1_000_000
-	maxLine     = 1 << 20
+	maxLine     = proto.MaxServerLine / 4 // cleaning can triple a text (P-9), and clients must take it
 	maxBytes    = 1 << 30
 	maxCount    = 10_000_000
 	maxDuration = 365 * 24 * time.Hour
