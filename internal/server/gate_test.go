@@ -45,7 +45,7 @@ func TestAdmission(t *testing.T) {
 func TestMemoryLimitsConnections(t *testing.T) {
 	for guest, want := range map[bool]int{false: 2048, true: 256} {
 		s := &Server{gate: newGate(10_000, Admission{})}
-		s.shareMemory(32 << 20)
+		s.shareMemory(32<<20, 0)
 		at := s.gate.enter(netip.Addr{}, guest)
 		for at.taken {
 			at = s.gate.enter(netip.Addr{}, guest)

@@ -38,12 +38,15 @@ func sessionMemory(limit, outboxLimit int) int {
 // the memory limit in the chat, and a sixteenth at the page. The others need little, but all may
 // wait at once. If the program exceeded its limit with them, the garbage collector would run all
 // the time, and the whole chat would wait.
-func (s *Server) shareMemory(limit int) {
+func (s *Server) shareMemory(limit, maxConns int) {
 	if limit == 0 {
 		return
 	}
 	s.gate.maxOpen, s.gate.maxGuests = limit/2/waiterSize, limit/4/guestSize
 	s.maxVisits = min(s.maxVisits, limit/16/guestSize)
+	if maxConns > s.gate.maxOpen {
+		s.log.Warn("the memory limit bounds the connections: raise it (--memory-limit)", "max_conns", maxConns, "allowed", s.gate.maxOpen)
+	}
 }
 
 // historyMemory returns how many bytes of the newest messages stay in memory.

@@ -132,7 +132,7 @@ func Listen(opts Options) (*Server, error) {
 	if err := s.openGate(opts); err != nil {
 		return nil, err
 	}
-	s.shareMemory(opts.MemoryLimit)
+	s.shareMemory(opts.MemoryLimit, opts.MaxConns)
 	if err := s.startLoop(opts.PeerTimeout, sessionMemory(opts.MemoryLimit, opts.OutboxLimit)); err != nil {
 		return nil, err
 	}

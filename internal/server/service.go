@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"parley/internal/loop"
@@ -163,7 +164,7 @@ func (svc *service) host(nc net.Conn, at place) {
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)
 		defer cancel()
 		if err := secure.HandshakeContext(ctx); err != nil {
-			if !errors.Is(err, io.EOF) && s.handshakeLogged.due() { // a health check sends nothing
+			if left := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); !left && s.handshakeLogged.due() { // a health check leaves
 				s.log.Info("no TLS handshake", "service", svc.name, "remote", remote.String(), "error", excerpt(err.Error()))
 			}
 			_ = nc.Close()
