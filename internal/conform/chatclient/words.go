@@ -2,6 +2,7 @@ package chatclient
 
 import (
 	"cmp"
+	"index/suffixarray"
 	"regexp"
 	"strings"
 
@@ -109,8 +110,9 @@ func nameColours(shown string) string {
 // own returns the longest text without digits that only one of two screens shows, or "".
 // Times and ports differ each time.
 func own(screen, other string) (longest string) {
-	for _, part := range digits.Split(strings.ReplaceAll(screen, "\n", "0"), -1) {
-		if part = strings.TrimSpace(part); len(part) > len(longest) && !strings.Contains(other, part) {
+	index := suffixarray.New([]byte(other)) // a scan for each part would take minutes on large screens
+	for part := range strings.FieldsFuncSeq(screen, func(r rune) bool { return r == '\n' || '0' <= r && r <= '9' }) {
+		if part = strings.TrimSpace(part); len(part) > len(longest) && len(index.Lookup([]byte(part), 1)) == 0 {
 			longest = part
 		}
 	}
