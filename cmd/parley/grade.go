@@ -166,6 +166,7 @@ func (f *gradeFlags) prepare(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	o.Executable = self
 	o.Judge = func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, self, "grade", "--"+judgeFlag) }
 	return tryProtection(ctx, o)
 }

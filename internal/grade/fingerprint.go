@@ -63,3 +63,15 @@ func fingerprint(job *Job, more ...any) (string, error) {
 	})
 	return hex.EncodeToString(hash.Sum(nil)), err
 }
+
+// hashFile returns a hash of a file's content.
+func hashFile(path string) (string, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = file.Close() }()
+	hash := sha256.New()
+	_, err = io.Copy(hash, file)
+	return hex.EncodeToString(hash.Sum(nil)), err
+}

@@ -38,12 +38,15 @@ type Options struct {
 	SeparateUser bool // without a sandbox, each program runs under an unused user ID
 	Jobs         int  // programs that are checked at the same time; 0 is as many as the machine can take
 	Version      string
+	Executable   string // the file that Judge runs
 
 	// Judge returns the command that runs [Judge].
 	Judge func(ctx context.Context) *exec.Cmd
 	// Progress, if not nil, is called when a program starts and when it has a grade, never
 	// twice at the same time.
 	Progress func(Progress)
+
+	build string // the hash of Executable; Run sets it
 }
 
 // Unprotected returns why the sandbox, or the change to a separate user, does not work, or nil.
@@ -83,6 +86,9 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	}
 	if err := opts.checkHidden(); err != nil {
 		return nil, err
+	}
+	if opts.build, err = hashFile(opts.Executable); err != nil { // all builds from source have the same version
+		return nil, fmt.Errorf("identify this build of parley: %w", err)
 	}
 	class.Ignored = ignored
 	switch {
@@ -281,7 +287,7 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 
 // once does a job and stores its outcome. If the outcome is there already, it returns that.
 func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err error) {
-	key, err := fingerprint(job, o.Version, o.Course.HideCommands)
+	key, err := fingerprint(job, o.Version, o.build, o.Course.HideCommands)
 	if err != nil {
 		return outcome, err
 	}

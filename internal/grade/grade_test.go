@@ -66,7 +66,7 @@ func options(t *testing.T) (opts grade.Options, judges *int) {
 		t.Fatal(err)
 	}
 	judges = new(int)
-	opts = grade.Options{Folder: t.TempDir(), Results: filepath.Join(t.TempDir(), "grades"), Course: course.Default(), Jobs: 1, Version: "1"}
+	opts = grade.Options{Folder: t.TempDir(), Results: filepath.Join(t.TempDir(), "grades"), Course: course.Default(), Jobs: 1, Version: "1", Executable: os.DevNull}
 	opts.Course.Parts = []conform.Target{conform.SumClient, conform.Client}
 	opts.Course.Client.Step = 2
 	opts.Course.Client.Points = map[string]int{"1": 3, "2": 0}
@@ -272,6 +272,12 @@ func TestContinues(t *testing.T) {
 	points(1, "after a new submission")
 	opts.Course.Client.Points["1"] = 10
 	points(0, "with other points")
+	builds := t.TempDir()
+	submit(t, builds, "new", "another build", "copy", "another build")
+	opts.Executable = filepath.Join(builds, "new")
+	points(2, "with another build of the same version")
+	opts.Executable = filepath.Join(builds, "copy")
+	points(0, "with the same build in another place")
 	submit(t, opts.Folder+"/carol", "project.toml", runs+"build = 'sleep 10'")
 	opts.Course.Limits.Build = time.Millisecond
 	points(3, "with another limit")
