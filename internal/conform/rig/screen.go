@@ -68,11 +68,18 @@ func (s *Screen) New(from int) string {
 	return strings.TrimSpace(fresh.String())
 }
 
-// Tail returns the last lines shown, where an error message would be.
+// Tail returns the last lines shown, where an error message would be. Of a long line, it
+// returns only both ends.
 func (s *Screen) Tail() string {
-	const most = 3
+	const most, end = 3, 500 // lines, and bytes at each end of a line
 	lines := strings.Split(strings.TrimSpace(s.Text()), "\n")
-	return strings.Join(lines[max(0, len(lines)-most):], "\n")
+	lines = lines[max(0, len(lines)-most):]
+	for i, line := range lines {
+		if len(line) > 2*end {
+			lines[i] = strings.ToValidUTF8(line[:end]+" … "+line[len(line)-end:], "")
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // control is the state of a parser that separates text from a terminal's control

@@ -1,6 +1,9 @@
 package rig
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // Control sequences are removed, however they are split.
 func TestScreen(t *testing.T) {
@@ -20,5 +23,15 @@ func TestScreen(t *testing.T) {
 		if a, b := whole.Text(), parts.Text(); a != want || b != want {
 			t.Errorf("%q: %q whole, %q in parts", shown, a, b)
 		}
+	}
+}
+
+// The tail goes into reports, so its size has a limit, whatever the length of the lines.
+func TestTailOfLongLines(t *testing.T) {
+	var s Screen
+	s.show("menu\nTraceback\nError: " + strings.Repeat("æ", 1<<20) + " is wrong\nbye\n")
+	got := s.Tail()
+	if len(got) > 2000 || !strings.HasPrefix(got, "Traceback\nError: æ") || !strings.HasSuffix(got, "æ is wrong\nbye") {
+		t.Errorf("got %d bytes: %.40q", len(got), got)
 	}
 }
