@@ -88,9 +88,13 @@ func (p *Peer) write(data string) {
 	p.t.Fail(kind, expected, "%s could not send %s: %s", p.Who, Quote(data), plainly(err))
 }
 
-func (p *Peer) tryWrite(data string) error {
+func (p *Peer) tryWrite(data string) error { return p.SendWithin(p.t.opts.Timeout, data) }
+
+// SendWithin sends bytes that the other side may take a long time to read. If the time runs out,
+// the error is [os.ErrDeadlineExceeded], and p cannot send any more.
+func (p *Peer) SendWithin(d time.Duration, data string) error {
 	p.program.acted("it was sent " + Quote(data))
-	ctx, cancel := p.t.within(p.t.opts.Timeout)
+	ctx, cancel := p.t.within(d)
 	defer cancel()
 	err := p.Write(ctx, data)
 	p.t.stopIfInterrupted()

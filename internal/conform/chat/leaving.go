@@ -19,13 +19,6 @@ var leaving = []*conform.Check{
 		TestServer: func(t *conform.ServerT) { nameFreeAfter(t, (*conform.Peer).Close) },
 	},
 	{
-		ID: "name-free-in-any-state", Rule: proto.P11, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
-		Title:      "A closed connection's name is also free after a second login, in sync mode and during a block for spam",
-		Hint:       "Remove the client under its present name as soon as its stream ends. Do not wait for its inbox or its block.",
-		Needs:      []string{"name-free-after-close", "rename", "sync-mode", "spam-eleventh-refused"},
-		TestServer: nameFreeInAnyState,
-	},
-	{
 		ID: "name-free-after-reset", Rule: proto.P11, Phase: conform.Last, Step: leavesFrom, Points: 2,
 		Title:      "After a connection has been reset, its name is free",
 		Hint:       "A reset causes an error in the middle of a read. Remove the client from the collection in code that always runs: finally, with, defer.",
@@ -96,6 +89,14 @@ func nameFreeInAnyState(t *conform.ServerT) {
 			login(bob, bob.Name, "loginok")
 		}},
 		{"Bob switches to sync mode.", func(bob *conform.Peer) { mode(bob, "sync") }},
+		{"Bob switches to sync mode, and a message waits in his inbox.", func(bob *conform.Peer) {
+			mode(bob, "sync")
+			publish(t, alice, t.Text("read this later"))
+		}},
+		{"Bob begins a line that is too long.", func(bob *conform.Peer) {
+			bob.SendParts("msg " + longText(t, 2*limit))
+			bob.Line(conform.Silence) // line-too-long covers the answer
+		}},
 		{"Bob sends eleven messages, so the server blocks him.", func(bob *conform.Peer) { burst(t, bob) }},
 	} {
 		bob := member(t, fmt.Sprint("bob", i+1))

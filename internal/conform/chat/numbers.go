@@ -14,6 +14,13 @@ import (
 // strict. docs/reference/checks.md lists all rules with a number.
 var numbers = []*conform.Check{
 	{
+		ID: "name-free-in-any-state", Rule: proto.P11, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
+		Title:      "A closed connection's name is also free after a second login, in sync mode, within a too long line and during a block",
+		Hint:       "Remove the client under its present name as soon as its stream ends. Do not wait for its inbox or its block.",
+		Needs:      []string{"name-free-after-close", "rename", "sync-mode", "line-too-long", "spam-eleventh-refused"},
+		TestServer: nameFreeInAnyState,
+	},
+	{
 		ID: "member-in-time", Rule: proto.P12, Also: []proto.Rule{proto.P55}, Phase: conform.Alone, Step: answersFrom, Points: 1, Strict: true,
 		Title:      "A silent client is a member within 100 ms after connecting",
 		Hint:       "Add a client to the collection when you accept it. Do not wait for its first line.",
@@ -30,8 +37,8 @@ var numbers = []*conform.Check{
 	{
 		ID: "inbox-limits", Rule: proto.P54, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
 		Title:      "The inbox stores the newest 1,000 messages, up to 1 MiB",
-		Hint:       "Count the messages and their bytes, and drop the oldest ones until both counts are within their limits.",
-		Needs:      []string{"inbox-many", "long-line-4000", "two-in-one-segment"},
+		Hint:       "Count all messages, public and private, and their bytes, and drop the oldest ones until both counts are within their limits.",
+		Needs:      []string{"inbox-many", "inbox-own", "privmsg-delivered", "long-line-4000", "two-in-one-segment"},
 		TestServer: inboxLimits,
 	},
 	{
@@ -44,8 +51,8 @@ var numbers = []*conform.Check{
 	{
 		ID: "outbox-limit", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "A client is disconnected when 1 MiB of messages waits for it, neither much earlier nor much later",
-		Hint:       "Count the bytes of the messages in each client's queue, not their number. A timeout alone does not limit them.",
-		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close"},
+		Hint:       "Count the bytes of the public and private messages in each client's queue, not their number. A timeout alone does not limit them.",
+		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient"},
 		TestServer: outboxLimit,
 	},
 	{
@@ -63,7 +70,7 @@ const joining = 100 * time.Millisecond
 func memberInTime(t *conform.ServerT) {
 	const inARow = 3 // one alone may connect just before the server looks for new clients
 	peers := room(t, "alice", "carol")
-	t.Note("Bob connects and sends nothing. After %v, alice publishes a message: he must get it, and be in the list.", joining)
+	t.Note("Bob connects and sends nothing. After %v, alice publishes a message: he must get it, be counted, and be in the list.", joining)
 	late := t.InTime(func(attempt int) (late string) {
 		for i := 1; i <= inARow && late == ""; i++ {
 			late = joinsLate(t, peers[0], peers[1], t.Dial(fmt.Sprintf("bob%d%d", attempt, i)))
@@ -80,14 +87,14 @@ func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
 	bob.Ignore() // he gets the messages to those after him too
 	t.Let(joining)
 	text := t.Text("who is there?")
-	publish(t, alice, text)
+	whileSilent := count(publish(t, alice, text))
 	var list []string
 	if t.Step() >= listFrom {
 		list = namesAsked(alice)
 	}
 	heard := hears(t, bob)
 	own := t.Text("I am")
-	publish(t, bob, own)
+	afterwards := count(publish(t, bob, own)) // counts alice instead of bob
 	heardPublicly(t, carol, text)
 	given := heardPublicly(t, carol, own)
 	switch {
@@ -95,6 +102,8 @@ func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
 		return "alice's message did not reach bob"
 	case list != nil && !slices.Contains(list, given):
 		return "bob was not in the list"
+	case whileSilent < afterwards:
+		return fmt.Sprintf("alice's `msgok %d` did not count bob; his own message got `msgok %d`", whileSilent, afterwards)
 	}
 	return ""
 }
@@ -121,29 +130,62 @@ const (
 )
 
 func inboxLimits(t *conform.ServerT) {
-	t.Note("More than %d messages arrive for alice.", inboxMessages)
-	alice := t.Connect("alice")
+	alice, bob := t.Connect("alice"), member(t, "bob")
 	mode(alice, "sync")
-	want := fill(t, "speaker", inboxMessages/10+2, func(number int) string { return t.Text(fmt.Sprintf("number %d", number)) })
-	got := newest(t, alice, want)
-	if len(got) != inboxMessages {
-		t.Fail(conform.WrongLine, fmt.Sprintf("%d messages in alice's inbox", inboxMessages), "there were %d", len(got))
+	mode(bob, "sync")
+	// A server may limit an inbox for only one kind of messages. So each kind is the last for somebody.
+	overfill := func(who string, speakers int, text func(number int) string) map[*conform.Peer][]string {
+		public := fill(t, who, speakers, text)
+		t.Note("Bob also gets ten private messages.")
+		var private []string
+		for i := range 10 {
+			private = append(private, text(len(public)+i+1))
+		}
+		whisperAll(t, who, bob, private)
+		return map[*conform.Peer][]string{alice: public, bob: slices.Concat(public, private)}
 	}
-	t.Note("More than 1 MiB arrives for her.")
+	t.Note("More than %d messages arrive for alice and bob.", inboxMessages)
+	sent := overfill("speaker", inboxMessages/10+2, func(number int) string { return t.Text(fmt.Sprintf("number %d", number)) })
+	for _, p := range []*conform.Peer{alice, bob} {
+		if got := newest(t, p, sent[p]); len(got) != inboxMessages {
+			t.Fail(conform.WrongLine, fmt.Sprintf("%d messages in %s's inbox", inboxMessages, p.Who), "there were %d", len(got))
+		}
+	}
+	t.Note("More than 1 MiB arrives for them.")
 	const long = 4000
-	want = fill(t, "orator", inboxBytes/long/10+4, func(number int) string {
+	sent = overfill("orator", inboxBytes/long/10+4, func(number int) string {
 		return fmt.Sprintf("long %d,%s", number, strings.Repeat(t.Text(""), long/len(t.Text(""))))
 	})
-	got = newest(t, alice, want)
+	holdsInboxBytes(t, alice, sent[alice])
+	holdsInboxBytes(t, bob, sent[bob])
+	settled(alice, bob)
+}
+
+// holdsInboxBytes reads p's inbox, which must contain as many of these texts as fit.
+func holdsInboxBytes(t *conform.ServerT, p *conform.Peer, want []string) {
+	got := newest(t, p, want)
 	size, longest := 0, 0
 	for _, line := range got {
 		size += len(line) // the rule does not say whether line ends count; this allows for both
 		longest = max(longest, len(line)+1)
 	}
 	if size > inboxBytes || size+len(got)+longest <= inboxBytes {
-		t.Fail(conform.WrongLine, "as many messages in alice's inbox as fit into 1 MiB", "there were %d of %d, in %d bytes", len(got), len(want), size)
+		t.Fail(conform.WrongLine, "as many messages in "+p.Who+"'s inbox as fit into 1 MiB", "there were %d of %d, in %d bytes", len(got), len(want), size)
 	}
-	settled(alice)
+}
+
+// whisperAll connects a speaker that sends these texts to one recipient. It takes any answers,
+// because the server may disconnect the recipient meanwhile.
+func whisperAll(t *conform.ServerT, who string, to *conform.Peer, texts []string) {
+	speaker := t.Login(who)
+	speaker.PassOver(isMessage)
+	for _, text := range texts {
+		speaker.Send(privmsg(to.Name, text))
+	}
+	for range texts {
+		answer(t, speaker)
+	}
+	speaker.Leave()
 }
 
 // fill connects this many speakers one after the other. Each publishes ten messages. fill
@@ -244,8 +286,25 @@ const (
 // have published until the end. With large ones, it is the part of that which never arrives.
 func outboxLimit(t *conform.ServerT) {
 	alice := member(t, "alice")
+	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) {
+		talk(t, slices.Values([]int{round}), alice, reader) // other checks judge delays
+	})
+	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) {
+		var texts []string
+		for i := range 10 {
+			texts = append(texts, longMessage(t, round*10+i+1))
+		}
+		whisperAll(t, fmt.Sprintf("%sfriend%d", reader.Who, round+1), reader, texts)
+	})
+}
+
+// speak lets one speaker send ten messages of floodLine bytes, which reach reader.
+type speak func(round int, reader *conform.Peer)
+
+// limitsOutbox checks the limit with one kind of messages.
+func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send speak) {
 	wrong := t.InTime(func(attempt int) string {
-		published, lost, stalled := overflow(t, alice, attempt)
+		published, lost, stalled := overflow(t, alice, kind, attempt, send)
 		switch {
 		case outboxBytes <= published && published <= outboxMost, outboxLeast <= lost && lost <= outboxMost:
 		case stalled >= stalling && lost < outboxLeast:
@@ -258,23 +317,23 @@ func outboxLimit(t *conform.ServerT) {
 		return ""
 	})
 	if wrong != "" {
-		t.Fail(conform.WrongLine, "a client that does not read to be disconnected when 1 MiB waits for it", "%s", wrong)
+		t.Fail(conform.WrongLine, "a client that does not read to be disconnected when 1 MiB of "+kind+" messages waits for it", "%s", wrong)
 	}
 }
 
 // overflow publishes until a client that does not read is gone, or until the flood ends. It
 // returns the bytes published, and those that the client never gets. For at most stalled, the
 // buffers on the way were full.
-func overflow(t *conform.ServerT, alice *conform.Peer, attempt int) (published, lost int, stalled time.Duration) {
+func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, lost int, stalled time.Duration) {
 	const round = 10 * floodLine // the bytes of one speaker
 	var began []time.Time        // of each round
-	reader := unread(t, fmt.Sprintf("paused%d", attempt), nil, alice)
+	reader := unread(t, fmt.Sprint(kind, attempt), nil, alice)
 	reader.Send("login "+reader.Name, "msg "+t.Text("I have a name"))
 	heardPublicly(t, alice, t.Text("I have a name"))
-	t.Note("The client %s reads nothing. Others publish messages of %d bytes until it is not in the list.", reader.Who, floodLine)
+	t.Note("The client %s reads nothing. Others send %s messages of %d bytes until it is not in the list.", reader.Who, kind, floodLine)
 	for range t.AllOf(floodSpeakers, "speakers") {
 		began = append(began, time.Now())
-		talk(t, slices.Values([]int{published / round}), alice, reader) // other checks judge delays
+		send(published/round, reader)
 		published += round
 		var patience time.Duration
 		if attempt > 1 && published <= outboxMost && published+round > outboxMost {

@@ -56,16 +56,16 @@ func member(t *conform.ServerT, who string) *conform.Peer {
 	return p
 }
 
-// publish sends a message and takes the answer, whatever it is. From then on the speaker
+// publish sends a message and returns the answer, whatever it is. From then on the speaker
 // skips messages: another check covers whether a server returns them to their sender.
-func publish(t *conform.ServerT, speaker *conform.Peer, text string) {
+func publish(t *conform.ServerT, speaker *conform.Peer, text string) string {
 	speaker.PassOver(isMessage)
 	speaker.Send("msg " + text)
 	if t.Step() < answersFrom {
 		speaker.Ignore()
-		return
+		return ""
 	}
-	answer(t, speaker)
+	return answer(t, speaker)
 }
 
 // answer takes the answer to a message, whatever it is. If there is none, it skips the

@@ -42,6 +42,7 @@ type guest struct {
 
 	name, mode   string
 	authorized   bool
+	spoke        bool
 	gone         bool
 	inbox        []string
 	recent       []time.Time
@@ -112,8 +113,9 @@ func (g *guest) write() {
 func (w *wrong) serve(g *guest) {
 	lines := bufio.NewScanner(g.conn)
 	lines.Buffer(nil, 1<<18)
+	var line string
 	for lines.Scan() {
-		line := strings.TrimSpace(lines.Text())
+		line = strings.TrimSpace(lines.Text())
 		if w.flaw == "dies-at-garbage" && !utf8.ValidString(line) {
 			w.die()
 		}
@@ -135,6 +137,12 @@ func (w *wrong) serve(g *guest) {
 	}
 	if w.flaw == "dies-at-a-long-line" && errors.Is(lines.Err(), bufio.ErrTooLong) {
 		w.die()
+	}
+	w.mu.Lock()
+	late := w.flaw == "inbox-holds-the-name" && len(g.inbox) > 0 || w.flaw == "inbox-and-long-line-holds-the-name" && len(line) > 16384
+	w.mu.Unlock()
+	if late {
+		<-time.After(3 * time.Second)
 	}
 	leave := func() {
 		w.mu.Lock()
@@ -158,6 +166,7 @@ func (w *wrong) serve(g *guest) {
 
 func (w *wrong) answer(g *guest, line string) string {
 	command, argument, _ := strings.Cut(line, " ")
+	g.spoke = true
 	if w.flaw == "begins" && strings.HasPrefix(command, "msg") {
 		command = "msg"
 	}
@@ -284,7 +293,9 @@ func (w *wrong) say(g *guest, text string) string {
 		case other.gone && w.flaw == "ends-with-another":
 			g.conn.Close()
 		}
-		n++
+		if other.spoke || w.flaw != "counts-no-silent" {
+			n++
+		}
 		w.deliver(other, line)
 	}
 	switch {
@@ -319,6 +330,8 @@ func (w *wrong) deliver(g *guest, line string) {
 			g.inbox = g.inbox[1:]
 		case len(g.inbox) > 10 && w.flaw == "inbox-of-the-oldest":
 			g.inbox = g.inbox[:10]
+		case len(g.inbox) > 1000 && w.flaw == "inbox-limits-only-public" && strings.HasPrefix(line, "msg "):
+			g.inbox = g.inbox[1:]
 		}
 		return
 	}
@@ -468,6 +481,10 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"inbox-by-name", "inbox-belongs-to-connection", conform.DialectParley, "the inbox belongs to the name"},
 		{"inbox-of-ten", "inbox-many", conform.DialectParley, "as message 1 in alice's inbox"},
 		{"inbox-of-the-oldest", "inbox-ten", conform.DialectCourse, "the newest of 20 messages"},
+		{"inbox-limits-only-public", "inbox-limits", conform.DialectParley, "there were 1010"},
+		{"inbox-holds-the-name", "name-free-in-any-state", conform.DialectParley, "stays taken"},
+		{"inbox-and-long-line-holds-the-name", "name-free-in-any-state", conform.DialectParley, "stays taken"},
+		{"counts-no-silent", "member-in-time", conform.DialectParley, "did not count bob"},
 		{"two-orders", "crowd-one-order", conform.DialectParley, "in which the listener got them"},
 		{"answers-first", "crowd-delivered-with-answer", conform.DialectParley, "because alice already has `msgok`"},
 		{"ends-with-another", "crowd-comes-and-goes", conform.DialectCourse, "closed"},

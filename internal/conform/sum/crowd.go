@@ -1,7 +1,11 @@
 package sum
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"strings"
+	"time"
 
 	"parley/internal/conform"
 	"parley/proto"
@@ -44,6 +48,41 @@ var crowdChecks = []*conform.Check{
 			ask(t.Dial("carol"), "5+6", "11")
 		},
 	},
+	{
+		ID: "sum-write-timeout", Rule: proto.P71, Also: []proto.Rule{proto.S4}, Phase: conform.Last, Strict: true,
+		Title:      "A client that reads none of its answers is disconnected after 10 s, neither earlier nor much later",
+		Hint:       "Give each write a deadline, and start it again whenever the client has taken a byte.",
+		Needs:      []string{"sum-two-in-one-segment", "sum-large-numbers", "sum-longest-line"},
+		TestServer: writeTimeout,
+	},
+}
+
+// writeTimeout must not read, and the server has no list of clients. So the check sends until a
+// write fails: a closed socket answers data with a reset.
+func writeTimeout(t *conform.ServerT) {
+	const (
+		stalling = 10 * time.Second // P-71(c)
+		patience = 2 * stalling     // the server must first fill the buffers, and may linger at the end (P-15)
+		flood    = 8 << 20          // more bytes than the buffers on the way hold
+	)
+	request := randomNumber(t, 1000) + "+1\n" // its answer is about as long
+	data := strings.Repeat(request, flood/len(request))
+	p := t.DialUnread("stalled", nil)
+	t.Note("The client stalled sends %d MiB of requests, and reads no answer.", flood>>20)
+	expected := fmt.Sprintf("the connection to stay open for %v, and to be closed after %v", stalling, patience)
+	began, end := time.Now(), t.Clock()+patience
+	for range t.Attempts("the stalled client to be disconnected", patience) {
+		err := p.SendWithin(end-t.Clock(), data)
+		if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+			data = request
+			continue
+		}
+		if took := time.Since(began); took < stalling*19/20 { // a busy machine only makes it longer
+			t.Fail(conform.Closed, expected, "it was closed after %v", took.Round(100*time.Millisecond))
+		}
+		return
+	}
+	t.Fail(conform.Timeout, expected, "it is still open")
 }
 
 // manyClients sends all requests before it reads an answer.

@@ -197,7 +197,7 @@ func (c *chat) deliver(m *member, line string) bool {
 			return true
 		}
 	}
-	if !m.out.add(line, true) {
+	if !m.out.add(line, !c.has("outbox-counts-only-public") || !strings.HasPrefix(line, "privmsg ")) {
 		c.remove(m)
 		m.out.fail()
 		_ = m.conn.Close()

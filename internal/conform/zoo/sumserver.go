@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // sum is a warm-up server, with or without flaws.
@@ -51,10 +52,21 @@ func (s sum) serve(conn net.Conn) error {
 		switch {
 		case s.has("sum-dies-of-letters") && strings.ContainsAny(request, "abcdefghijklmnopqrstuvwxyz"):
 			return errors.New("invalid literal for int()")
-		case !send(conn, []byte(answer), stallTimeout), s.has("sum-closes-at-an-error") && answer == noSum+"\n":
+		case !send(conn, []byte(answer), s.writeTimeout()), s.has("sum-closes-at-an-error") && answer == noSum+"\n":
 			return nil
 		}
 	}
+}
+
+// writeTimeout returns how long a client may take no byte (P-71).
+func (s sum) writeTimeout() time.Duration {
+	switch {
+	case s.has("sum-write-timeout-of-1-s"):
+		return time.Second
+	case s.has("sum-write-timeout-of-1-h"):
+		return time.Hour
+	}
+	return stallTimeout
 }
 
 // welcome sends what a correct server does not send to a new client.
