@@ -37,6 +37,7 @@ type Conn struct {
 	changed  chan struct{}
 	unread   []byte
 	lines    int   // the complete lines in unread
+	taken    int   // the bytes before unread that its array may still hold
 	partial  int   // the first bytes of unread that have no line end
 	end      error // why nothing more will arrive; nil while something may
 	dropped  bool  // the other side ended the connection first
@@ -134,6 +135,9 @@ func (c *Conn) take() (line string, ok bool, end error) {
 	length += c.partial
 	line = string(c.unread[:length])
 	c.unread, c.partial = c.unread[length+1:], 0
+	if c.taken += length + 1; c.taken > len(c.unread) { // so copying costs no more than taking
+		c.unread, c.taken = append([]byte(nil), c.unread...), 0
+	}
 	c.lines--
 	c.log.Unread.Add(-int64(length + 1))
 	return line, true, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -50,5 +51,34 @@ func TestFloodOfEmptyLines(t *testing.T) {
 	record.New("alice", here, log).Receive()
 	if lines := log.Unread.Load(); lines == 1<<20 {
 		t.Errorf("all %d lines wait", lines)
+	}
+}
+
+// The limit of unread bytes does not count taken lines, so they must not stay in memory.
+func TestTakenLinesAreFreed(t *testing.T) {
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	for _, length := range []int{8 << 20, 1 << 10} {
+		before, lines := heap(), (8<<20)/length
+		here, there := net.Pipe()
+		go func() {
+			defer there.Close()
+			io.WriteString(there, strings.Repeat(strings.Repeat("x", length)+"\n", lines)+strings.Repeat("y", 2000))
+		}()
+		conn := record.New("alice", here, &record.Log{Began: time.Now(), Unread: new(atomic.Int64)})
+		conn.Receive()
+		for range lines {
+			if line, err := conn.Next(t.Context()); len(line) != length {
+				t.Fatalf("%d bytes, %v", len(line), err)
+			}
+		}
+		if held := heap() - before; held > 2<<20 {
+			t.Errorf("after lines of %d bytes, the connection holds %d", length, held)
+		}
+		conn.Close()
 	}
 }
