@@ -11,15 +11,16 @@ import (
 //
 // Go's scheduler has no priorities. If thousands of connections send key updates, tiny frames or
 // requests, the loop waits behind all of them, and so does the whole chat. Here they wait outside
-// the scheduler, and enter it a few at a time. Their order is that of self-clocked fair queueing
-// (Golestani, 1994): all get equally many bytes, and a short line passes a flood.
+// the scheduler, and enter it a few at a time. Their order is that of fair queueing (Demers, Keshav
+// and Shenker, 1989): all get equally many bytes, so a short line passes a flood.
 //
 // The zero value is ready for use.
 type Turns struct {
 	mu       sync.Mutex // guards the fields below, and every Share
 	starting int        // admitted goroutines that have not run yet
-	clock    int64      // where the turn of a newcomer begins, in bytes
+	clock    float64    // bytes that a connection would have got if it had always waited
 	waiting  queue
+	crowd    int // the most that have waited since nobody did
 
 	// yieldAt is when other goroutines must run again. The last to start of a batch owns it.
 	yieldAt time.Time
@@ -28,7 +29,7 @@ type Turns struct {
 // Share is the part of one connection in its [Turns].
 type Share struct {
 	turns *Turns
-	end   int64 // of its latest turn, on the clock
+	end   float64 // of its latest turn, on the clock
 }
 
 // Share returns the share of a new connection.
@@ -39,9 +40,6 @@ const (
 	batch = 4 << 10
 	// overhead is added to each turn, because even one byte needs a system call.
 	overhead = 32
-	// headStart is how many bytes of a quiet connection pass all who wait. Without it, a short line
-	// would wait for thousands whose turns end at the same time.
-	headStart = 1 << 10
 )
 
 // Batches follow each other for as long as other goroutines took last, within these bounds. So
@@ -78,7 +76,7 @@ func (s *Share) join(size int) <-chan struct{} {
 		t.starting = 1
 		return nil
 	}
-	s.end = max(s.end, t.clock) + int64(size)
+	s.end = max(s.end, t.clock) + float64(size)
 	w := waiter{s.end, size, make(chan struct{})}
 	heap.Push(&t.waiting, w)
 	return w.admitted
@@ -98,17 +96,22 @@ func (t *Turns) startsLast() bool {
 func (t *Turns) admit() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.starting = 0
+	t.starting, t.crowd = 0, max(t.crowd, len(t.waiting))
 	for room := batch; room > 0 && len(t.waiting) > 0; t.starting++ {
 		w := heap.Pop(&t.waiting).(waiter)
-		t.clock = max(t.clock, w.end-headStart)
+		// Those who were served early still count, or the clock would pass all who wait. If the crowd
+		// has left long ago, that is too slow, so the clock also follows the turns.
+		t.clock = max(t.clock+float64(w.size)/float64(t.crowd), w.end-float64(w.size+batch))
 		room -= w.size
 		close(w.admitted)
+	}
+	if len(t.waiting) == 0 {
+		t.crowd = 0
 	}
 }
 
 type waiter struct {
-	end      int64
+	end      float64
 	size     int
 	admitted chan struct{}
 }

@@ -110,6 +110,34 @@ func TestAShortLinePassesABurst(t *testing.T) {
 	all.Wait()
 }
 
+// New connections come all the time, each with a short turn. A longer turn does not wait for ever.
+//
+// Rules: P-71
+func TestNewcomersStarveNobody(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const crowd, limit = 100, 100_000
+	turns := new(wire.Turns)
+	var served atomic.Int64
+	var all sync.WaitGroup
+	for range crowd {
+		all.Go(func() {
+			for served.Add(1) < limit {
+				turns.Share().Wait(500)
+				work(100 * time.Microsecond)
+			}
+		})
+	}
+	for served.Load() < 2*crowd {
+		runtime.Gosched()
+	}
+	before := served.Load()
+	turns.Share().Wait(2000)
+	if n := served.Swap(limit) - before; n > 20*crowd {
+		t.Errorf("%d newcomers came first, want about %d", n, 4*crowd)
+	}
+	all.Wait()
+}
+
 // A connection that sends little waits for a few floods. Over time it gets as many bytes as each of them.
 //
 // Rules: P-71
