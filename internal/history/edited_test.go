@@ -146,20 +146,34 @@ func TestCrashWithAFileFromTheFuture(t *testing.T) {
 	if m.say("next"); m.h.Newest() <= given {
 		t.Errorf("ID %d follows %d", m.h.Newest(), given)
 	}
+	for range 10 { // each may have given IDs, and crashed before its first commit
+		given = m.h.Newest()
+		m.h.Close(t.Context())
+		if m = open(t, history.Options{File: file}); m.h.Newest() <= given {
+			t.Fatalf("a start at %d follows %d", m.h.Newest(), given)
+		}
+	}
 }
 
 // Rules: X-7
 func TestSetBackWhileRunning(t *testing.T) {
-	file := newFile(t)
-	m := open(t, history.Options{File: file})
-	m.say("kept").Stored()
-	kept := m.h.Newest()
-	m.say("lost").Stored()
-	edit(t, file, "DELETE FROM message WHERE id > ?1; UPDATE state SET newest = ?1", kept)
-	m.say("next").Stored()
-	m.h.Close(t.Context())
-	if head := since(t, file, kept); head != "history 1 gap" {
-		t.Errorf("got %q", head)
+	for next := range 2 {
+		file := newFile(t)
+		m := open(t, history.Options{File: file})
+		m.say("kept").Stored()
+		kept := m.h.Newest()
+		m.say("lost").Stored()
+		edit(t, file, "DELETE FROM message WHERE id > ?1; UPDATE state SET newest = ?1", kept)
+		if next > 0 {
+			m.say("next").Stored()
+			if head, _ := m.page(proto.Page{Range: proto.Since, ID: kept, N: 10}); !strings.HasSuffix(head, "gap") {
+				t.Errorf("the running server answers %q", head)
+			}
+		}
+		m.h.Close(t.Context())
+		if head := since(t, file, kept); head != fmt.Sprintf("history %d gap", next) {
+			t.Errorf("after %d more messages and a restart: %q", next, head)
+		}
 	}
 }
 
@@ -168,7 +182,7 @@ func TestLongRow(t *testing.T) {
 	file := stored(t, "one")
 	edit(t, file, "UPDATE message SET text = ?", strings.Repeat("\xff", 400_000))
 	must(t, history.Export(t.Context(), file, func(m history.Message) error {
-		if len(m.Line) > proto.MaxServerLine {
+		if len(m.Line) > proto.MaxServerLine || len(m.Line) < proto.MaxServerLine/2 {
 			t.Errorf("a line of %d bytes", len(m.Line))
 		}
 		return nil

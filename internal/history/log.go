@@ -179,6 +179,12 @@ func (l *Log) load() error {
 		l.given = beyond(newest, l.now())
 	}
 	l.loadGap()
+	if l.given > l.now().UnixMicro() { // the next start must be above this one, even without a commit
+		_ = l.file.try(func(tx *sql.Tx) error { // if the file is locked, the first commit does it
+			_, err := tx.Exec("UPDATE state SET newest = ?", l.given)
+			return err
+		})
+	}
 	if ahead := at - l.now().UnixMilli(); ahead <= MaxAhead.Milliseconds() {
 		l.clock.last = at
 	} else {

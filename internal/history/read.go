@@ -40,8 +40,12 @@ func lineOf(sender string, text []byte) []byte {
 	if len(text) == 0 {
 		text = []byte("?") // there is no message without text
 	}
-	text = text[:min(len(text), proto.MaxServerLine/4)] // cleaning can triple it
-	return proto.AppendPublic(make([]byte, 0, len("msg  \n")+len(sender)+len(text)), sender, text)
+	text = text[:min(len(text), proto.MaxServerLine)]
+	line := proto.AppendPublic(make([]byte, 0, len("msg  \n")+len(sender)+len(text)), sender, text)
+	if len(line) > proto.MaxServerLine-1<<10 { // longer than any that a server stores, and a stamp must fit too
+		return lineOf(sender, text[:len(text)/2])
+	}
+	return line
 }
 
 // Before is for [Archive].

@@ -169,16 +169,15 @@ func (l *Log) store(group []*batch) {
 	}
 	if err == nil {
 		err = l.file.transactUntil(group[0].since.Add(lockTime), func(tx *sql.Tx) error {
-			lost, err := l.setBack(tx)
-			if err == nil {
-				err = insert(context.Background(), tx, group)
+			if err := l.noteSetBack(tx); err != nil {
+				return err
 			}
-			if err != nil {
+			if err := insert(context.Background(), tx, group); err != nil {
 				return err
 			}
 			// The file also says which messages are not in it.
 			return tx.QueryRow("UPDATE state SET newest = ?, at = ?, lost = max(lost, ?) RETURNING erasures",
-				newest.last(), newest.at, max(unkept, lost)).Scan(&erasures)
+				newest.last(), newest.at, unkept).Scan(&erasures)
 		})
 	}
 	if err == nil {
@@ -195,15 +194,19 @@ func (l *Log) store(group []*batch) {
 	l.opts.Committed(newest.last(), err == nil, time.Since(began))
 }
 
-// setBack returns the newest ID that the file has lost since our last commit, or 0. SQLite's command
+// noteSetBack notes a gap if the file has lost messages since our last commit. SQLite's command
 // .restore does that without replacing the file.
-func (l *Log) setBack(tx *sql.Tx) (lost int64, err error) {
+func (l *Log) noteSetBack(tx *sql.Tx) error {
 	var newest int64
 	if err := tx.QueryRow("SELECT newest FROM state").Scan(&newest); err != nil || newest >= l.stored {
-		return 0, err
+		return err
 	}
 	l.log.Error("another program has set the history back: newer messages are lost", "file", l.opts.File)
-	return l.stored, nil
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unkept, l.memory.lost = max(l.unkept, l.stored), max(l.memory.lost, l.stored)
+	l.stored = newest
+	return nil
 }
 
 func insert(ctx context.Context, tx *sql.Tx, batches []*batch) error {
@@ -279,10 +282,11 @@ func (l *Log) Close(ctx context.Context) {
 	err := l.file.awaitDisk(closeTime)
 	l.stop()
 	l.running.Wait()
+	if err == nil && l.present() == nil {
+		l.noteDamage(l.file.try(l.noteSetBack))
+	}
 	if l.unkept > 0 && !l.isDamaged() {
 		_ = l.storeGap() // if this fails, the mark remains
-	} else if err == nil && l.present() == nil {
-		l.noteDamage(l.file.try(func(*sql.Tx) error { return nil }))
 	}
 	l.markGap()
 	if err == nil { // else the next start does what is left
