@@ -59,7 +59,12 @@ func (c *certificate) config() *tls.Config {
 		MinVersion:       tls.VersionTLS12,
 		CurvePreferences: curves,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			return nil, clientOf(hello).Restrict(maxHello)
+			client := clientOf(hello)
+			if err := client.Restrict(maxHello); err != nil {
+				return nil, err
+			}
+			client.Share.WaitForHandshake()
+			return nil, nil //nolint:nilnil // these settings stay
 		},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			if c.current.Load() == nil {

@@ -40,6 +40,8 @@ const (
 	batch = 4 << 10
 	// overhead is added to each turn, because even one byte needs a system call.
 	overhead = 32
+	// handshakeSize is what the key exchange and the signature of a handshake count.
+	handshakeSize = 1 << 10
 )
 
 // Batches follow each other for as long as other goroutines took last, within these bounds. So
@@ -65,6 +67,15 @@ func (s *Share) Wait(size int) {
 		t.yieldAt = now.Add(min(max(now.Sub(began), minSlice), maxSlice))
 	}
 	t.admit()
+}
+
+// WaitForHandshake is Wait for the costly step of a TLS handshake. The connection then starts again, so
+// that its last step passes the handshakes of others. Otherwise a crowd would time out together.
+func (s *Share) WaitForHandshake() {
+	s.Wait(handshakeSize)
+	s.turns.mu.Lock()
+	defer s.turns.mu.Unlock()
+	s.end = 0
 }
 
 // join returns a channel that is closed when the caller is admitted, or nil if that is now.

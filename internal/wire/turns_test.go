@@ -138,6 +138,29 @@ func TestNewcomersStarveNobody(t *testing.T) {
 	all.Wait()
 }
 
+// Many clients begin a handshake at once. The first ones finish before the last ones have their turn.
+//
+// Rules: P-72
+func TestHandshakesFinishInTurn(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	turns := new(wire.Turns)
+	var begun, early atomic.Int64
+	var all sync.WaitGroup
+	for range floods {
+		all.Go(func() {
+			share := turns.Share()
+			share.WaitForHandshake()
+			begun.Add(1)
+			if share.Wait(60); begun.Load() < floods*9/10 {
+				early.Add(1)
+			}
+		})
+	}
+	if all.Wait(); early.Load() < floods/2 {
+		t.Errorf("%d of %d finished early", early.Load(), floods)
+	}
+}
+
 // A connection that sends little waits for a few floods. Over time it gets as many bytes as each of them.
 //
 // Rules: P-71
