@@ -112,20 +112,8 @@ func (c *Conn) queue() {
 	}
 }
 
-// weight returns what lines count in a sweep.
-func weight(lines []byte) int { return len(lines) + lineWeight*bytes.Count(lines, newline) }
-
-// weigh returns what new input counts in a sweep. A line takes effect as a whole when its end
-// arrives, so its beginning counts again then.
-func (c *Conn) weigh(b []byte) int {
-	size := weight(b)
-	if end := bytes.LastIndexByte(b, newline[0]) + 1; end > 0 {
-		size += c.unfinished
-		c.unfinished = -end
-	}
-	c.unfinished += len(b)
-	return size
-}
+// work returns what input counts in a round.
+func work(input []byte) int { return len(input) + lineWork*bytes.Count(input, newline) }
 
 // readLine reads at most so many bytes, and more if no line ends in them. Otherwise thousands of
 // sessions could each hold most of a line, although its end has arrived (P-74).
@@ -146,9 +134,9 @@ func (c *Conn) read(most int) bool {
 		return false
 	}
 	now := c.loop.now
-	if lines := weight(c.peer.Waiting()); lines > 0 {
+	if lines := work(c.peer.Waiting()); lines > 0 {
 		c.peer.Proceed(now)
-		c.loop.heard += lines - weight(c.peer.Waiting())
+		c.loop.work += lines - work(c.peer.Waiting())
 		c.queue()
 		return true
 	}
@@ -159,7 +147,10 @@ func (c *Conn) read(most int) bool {
 	c.readable = more
 	switch {
 	case len(b) > 0:
-		c.loop.heard += c.weigh(b)
+		c.loop.work += work(b)
+		if c.unfinished += len(b); bytes.Contains(b, newline) {
+			c.unfinished = len(b) - bytes.LastIndexByte(b, newline[0]) - 1
+		}
 		if c.Observer != nil {
 			c.Observer.Received(now, b)
 		}

@@ -186,6 +186,49 @@ func TestManySendMuch(t *testing.T) {
 	}
 }
 
+// Many clients send messages between lines that bring nobody anything. Only the messages make the loop
+// stop reading and write to everybody. Otherwise the wait would grow with the square of their number.
+//
+// Rules: P-71
+func TestManySendPaddedMessages(t *testing.T) {
+	const crowd = 300
+	h := open(t, "polled")
+	c := h.dial(t)
+	var all []*client
+	for range crowd {
+		all = append(all, h.dial(t))
+	}
+	var writes counter
+	h.loop.Do(func() {
+		h.last.conn.Observer = &writes
+		h.asked = func() {
+			if writes > 10 {
+				t.Errorf("a client got %d writes for %d short messages", writes, crowd)
+			}
+		}
+		for _, p := range all {
+			p.send("msg a" + strings.Repeat("\n", 500))
+		}
+		for _, p := range all {
+			arrived(t, p)
+		}
+		c.send("users\n")
+		arrived(t, c)
+	})
+	for line := ""; !strings.HasPrefix(line, "users "); {
+		var err error
+		if line, err = c.lines.ReadString('\n'); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// counter counts the writes to a connection.
+type counter int
+
+func (*counter) Received(time.Time, []byte)     {}
+func (n *counter) Sent(time.Time, []byte, bool) { *n++ }
+
 // Many clients have each sent a long line. The loop finishes one before it begins the next.
 //
 // Rules: P-74

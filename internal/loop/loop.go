@@ -38,6 +38,7 @@ type Peer interface {
 	Output(iov [][]byte) [][]byte
 	Queued() int
 	Delivered() int
+	Spoken() int
 	State() session.State
 	Reads() bool
 	WaitsToAnswer() bool
@@ -54,13 +55,13 @@ const (
 	minRead  = 512
 	// longLine is how much of one line a connection may send in a turn, whatever its share is.
 	longLine = 16 << 10
-	// sweepSize is the weight of the lines that take effect until every outbox is
+	// sweepSize is how many bytes of messages take effect until every outbox is
 	// written once. An outbox can hold the messages of two sweeps while it waits. These
 	// must not make a slow reader of its peer (P-71b).
 	sweepSize = 64 << 10
-	// lineWeight is added to the length of each line, because recipients get it with a
-	// name, and some also with a stamp.
-	lineWeight = 40
+	// roundWork is how many bytes of input end the reading of a round. Each line counts lineWork more.
+	roundWork = 64 << 10
+	lineWork  = 40
 	// roundSize is how many bytes of answers end the reading of a round. A short line can ask for
 	// a long answer, and only the next round enforces the limit on memory (P-74).
 	roundSize = 1 << 20
@@ -102,7 +103,8 @@ type Loop struct {
 	ready  []*Conn // may have input
 	spoke  []*Conn // were read from in this round
 	turns  int     // how often a connection was read from
-	heard  int     // weight of the lines that took effect in this sweep
+	work   int     // done in this round; see roundWork
+	heard  int     // bytes of the messages that took effect in this sweep
 	// brought is the size of the messages that did not come from a connection in this sweep, by
 	// their recipient.
 	brought map[string]int
@@ -245,19 +247,20 @@ func (l *Loop) takeMail() {
 // less from each, because the last one waits for the lines of all others.
 func (l *Loop) readAll() {
 	ready := l.ready
-	l.ready = nil
+	l.ready, l.work = nil, 0
 	most := max(readSize/max(len(ready), 1), minRead)
 	answers := 0
 	for i, c := range ready {
-		if l.heard >= sweepSize || answers >= roundSize {
+		if l.heard >= sweepSize || l.work >= roundWork || answers >= roundSize {
 			l.ready = append(ready[i:], l.ready...)
 			return
 		}
 		l.turns++
 		c.queued = false
-		if before := c.peer.Queued(); c.readLine(most) {
+		if queued, spoken := c.peer.Queued(), c.peer.Spoken(); c.readLine(most) {
 			l.spoke = append(l.spoke, c)
-			answers += c.peer.Queued() - before
+			answers += c.peer.Queued() - queued
+			l.heard += c.peer.Spoken() - spoken
 		}
 	}
 	if l.ready == nil {

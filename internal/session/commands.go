@@ -167,6 +167,9 @@ func (s *Session) loginAnswer(r LoginResult) string {
 	return loginAnswers[r]
 }
 
+// stampSize is the most that a stamp adds to a line.
+const stampSize = len(" 9007199254740991 ") + proto.TimeLen
+
 // msg implements P-50. The message waits for others that arrived with it.
 func (s *Session) msg(now time.Time, c proto.Command) Answer {
 	if refusal := s.refusal(now); refusal != "" {
@@ -177,7 +180,9 @@ func (s *Session) msg(now time.Time, c proto.Command) Answer {
 		return Answer{}
 	}
 	l := s.limits
+	before := len(l.gathered)
 	l.gathered = proto.AppendPublic(l.gathered, s.name, c.Text)
+	s.spoken += len(l.gathered) - before + stampSize
 	l.messages++
 	if len(l.gathered) > maxGathered || l.messages == hub.MaxLines {
 		s.publish(now)
@@ -238,8 +243,9 @@ func (s *Session) privmsg(now time.Time, c proto.Command) Answer {
 	if string(c.Name) == s.name {
 		s.flush() // the message must not overtake the answers before it
 	}
-	b := hub.NewBlock(proto.AppendPrivate(nil, s.name, c.Text), 1)
-	return ask(Ask{Kind: Whisper, Name: string(c.Name), Block: b})
+	line := proto.AppendPrivate(nil, s.name, c.Text)
+	s.spoken += len(line) + stampSize
+	return ask(Ask{Kind: Whisper, Name: string(c.Name), Block: hub.NewBlock(line, 1)})
 }
 
 func (s *Session) whispered(b *hub.Block, err error) {

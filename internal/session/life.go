@@ -79,6 +79,7 @@ type Life struct {
 	question  int    // bytes of text in the request that Asking waits for
 	reported  int    // bytes reported to Memory
 	delivered int    // bytes of all messages so far
+	spoken    int    // see Spoken
 
 	wrote time.Time // when the peer last took output; zero if nothing can be sent
 	// When the peer last sent a byte (P-70). After a failure, in Lingering, or while
@@ -276,6 +277,9 @@ func (l *Life) Queued() int { return l.out.waiting }
 
 // Delivered returns the size of all messages that were queued so far, in bytes.
 func (l *Life) Delivered() int { return l.delivered }
+
+// Spoken returns the bytes of all messages from the peer so far, as a recipient with stamps gets them.
+func (l *Life) Spoken() int { return l.spoken }
 
 // Deadline returns the time for the next call of [Life.Timeout]; zero is never.
 func (l *Life) Deadline() time.Time {
