@@ -209,51 +209,27 @@ func TestShowAll(t *testing.T) {
 	}
 }
 
-// TestSlowTexts fills the log, the wire view and the search with texts that are slow to lay out.
-// Each view must show only their beginnings, and all of an ordinary text among them.
-func TestSlowTexts(t *testing.T) {
-	const count, ordinary = 20, "found: an ordinary message, which is not folded"
-	for name, slow := range map[string]string{
-		"selectors":    "\U0001da37" + strings.Repeat("\u1dde\ufe03\u0685", 330),
-		"rare scripts": strings.Repeat("\u1a5e\u1954", 495),
-		"marks":        strings.Repeat("\ua9c0\ufe00\ua9c0", 330),
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := serve(t, "--spam-rate", "0")
-			c := s.user("eve")
-			c.request("stamp", "modeok") // answers wait for the disk
-			for range count {
-				c.request("msg found "+slow, "msgok")
-			}
-			c.request("msg "+ordinary, "msgok")
-			tb := s.open(1280, 800)
-			folds := func(view string) {
-				t.Helper()
-				shown := fmt.Sprintf(`[...document.querySelectorAll(%q)].map((e) => e.textContent).filter((s) => s.includes("found"))`, view)
-				tb.wait(fmt.Sprintf(`%s.some((s) => s.endsWith(%q))`, shown, ordinary))
-				if got := get[int](tb, `Math.max(...`+shown+`.map((s) => s.length))`); got > 500+len("Show all") {
-					t.Errorf("%s has %d characters, want at most 500 and a button", view, got)
-				}
-			}
-			folds("#log .text")
-			tb.click("#show-wire")
-			folds("#wire-lines .raw")
-			tb.click("#show-search")
-			tb.do(chromedp.SendKeys(chromedp.CSS("#search-words"), "found\r"))
-			folds("#search-list .text")
-		})
-	}
-}
-
-// TestFoldedLink checks that half a link is plain text until the user asks for all of it.
-func TestFoldedLink(t *testing.T) {
-	s := serve(t)
-	link := "http://a/" + strings.Repeat("x", 1500)
-	s.dial().request("msg "+link, "msgok")
+// TestManyLongTexts opens a conversation that a stranger has filled. The browser lays out all
+// of its text in one frame.
+func TestManyLongTexts(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
 	tb := s.open(1280, 800)
-	tb.wait(`document.querySelector("#log .text button") && !document.querySelector("#log a")`)
-	tb.click("#log .text button")
+	tb.logIn("alice")
+	c, link := s.user("eve"), "http://a/"+strings.Repeat("x", 1500)
+	for range 400 {
+		c.request("privmsg alice "+link, "msgok")
+	}
+	tb.wait(`document.querySelector("#conversations-list li:last-child .count").textContent === "400"`)
+	tb.click("#conversations-list li:last-child .row")
+	tb.wait(texts + `.length === 400`)
+	if got := get[string](tb, texts+`[0]`); got != link[:500]+"Show all" {
+		t.Fatalf("a message has %d characters, want 500 and a button", len(got))
+	}
+	tb.run(`document.querySelector("#log .text button").click()`)
 	tb.wait(fmt.Sprintf(`%s[0] === %s && document.querySelector("#log a").href === %[2]s`, texts, quote(link)))
+	// A message that comes alone gets no more, or a new width would take seconds.
+	c.request("privmsg alice "+link, "msgok")
+	tb.wait(fmt.Sprintf(`%s[400] === %s`, texts, quote(link[:498]+"Show all")))
 }
 
 // TestManyMessages reads a long conversation in both directions. The page draws only a part of

@@ -63,19 +63,6 @@ export function arrange(box, children) {
 }
 
 /**
- * Returns the milliseconds in which the browser makes an element and lays it out, invisibly.
- * @param {() => HTMLElement} make
- */
-export function layoutTime(make) {
-  const probe = byId("probe");
-  const start = performance.now();
-  probe.append(make());
-  probe.scrollHeight; // forces the layout
-  probe.replaceChildren();
-  return performance.now() - start;
-}
-
-/**
  * Sets a text if it differs, because screen readers announce each change.
  * @param {Element} e
  * @param {string} text

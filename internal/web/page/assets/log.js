@@ -1,8 +1,8 @@
 // The log of the current conversation. Each message is one element, whose classes depend
 // on the message and on the one before it. While the user reads, the position stays.
-import { arrange, button, byId, el, face, layoutTime, write } from "./dom.js";
+import { arrange, button, byId, el, face, write } from "./dom.js";
 import { Scroll } from "./scroll.js";
-import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, visibleOf } from "./text.js";
+import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, shareOf, visibleOf } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 /** @typedef {import("./chat.js").Conversation} Conversation */
@@ -218,7 +218,8 @@ export class LogView {
     const renamed = me !== this.#me;
     this.#me = me;
     const fresh = messages.filter((m) => !this.#drawn.has(m));
-    const texts = messageTexts(fresh, () => this.#expanded());
+    // Earlier messages count too, because a new width lays all of them out again.
+    const texts = messageTexts(fresh, () => this.#expanded(), shareOf(messages.map((m) => m.text)));
     let before = c.messages[start - 1] ?? null;
     for (const m of messages) {
       let known = this.#drawn.get(m);
@@ -387,10 +388,11 @@ export const sender = (name, ...more) => el("div", "sender", el("bdi", `name hue
  * Makes the texts of messages that appear at once, or the beginnings of long ones.
  * @param {{ text: string }[]} messages
  * @param {() => void} [expanded] is called after "Show all"
+ * @param {number} [most] visible characters of each
  */
-export function messageTexts(messages, expanded = () => {}) {
+export function messageTexts(messages, expanded = () => {}, most = undefined) {
   const texts = messages.map((m) => ordered(m.text));
-  const visible = visibleOf(texts, (text, length) => layoutTime(() => messageText(text, length, expanded)));
+  const visible = visibleOf(texts, most);
   return new Map(messages.map((m, i) => [m, messageText(texts[i], visible[i], expanded)]));
 }
 

@@ -35,36 +35,63 @@ export function pieces(text, visible = text.length) {
   return found;
 }
 
-/** A text is folded after one of these numbers of characters. The first needs no measurement. */
-const folds = [10, 30, 60, 125, 250, 500, 1000];
-/** The milliseconds that one text may take. A new width lays out all texts of a view again. */
-const maxEach = 2;
-/** A slow measurement is repeated, because the browser may have loaded a font or been interrupted. */
-const attempts = 4;
-/** The milliseconds after which measuring stops. */
-const maxTogether = 1000;
+/** Characters of a long text that are visible until the user asks for all. */
+const folded = 1000;
 
 /**
- * Returns how many characters are visible of each of the texts that appear at once. Every view
- * of messages must ask, or the messages of one sender can freeze the page (decision 53).
- * The texts grow in turns, so that slow ones cannot use up the time before the others have a turn.
- * @param {string[]} texts exactly as the view shows them
- * @param {(text: string, visible: number) => number} measure returns the milliseconds for a text's beginning
+ * Long texts in one view share this many characters, but each gets minFolded.
+ * A browser takes seconds to lay out a million letters that alternate between two scripts.
  */
-export function visibleOf(texts, measure) {
-  const all = texts.map((text) => ({ text, fold: 0, failed: 0 }));
-  const queue = [...all];
-  let spent = 0;
-  for (const t of queue) {
-    if (spent > maxTogether) break;
-    if (t.text.length <= folds[t.fold] || t.fold === folds.length - 1 || t.failed === attempts) continue;
-    const took = measure(t.text, folds[t.fold + 1]);
-    spent += Math.min(took, maxTogether / 5); // one long pause must not fold all texts
-    if (took > maxEach) t.failed++;
-    else [t.fold, t.failed] = [t.fold + 1, 0];
-    queue.push(t);
+const foldedTogether = 200_000;
+const minFolded = 250;
+
+/** The scripts in wide use (UAX #31, table 5), and the characters that all scripts share. */
+const scripts =
+  "Zyyy Arab Armn Beng Bopo Cyrl Deva Ethi Geor Grek Gujr Guru Hang Hani Hebr Hira Kana Khmr Knda Laoo Latn Mlym Mymr Orya Sinh Taml Telu Thaa Thai Tibt"
+    .split(" ")
+    .map((script) => `\\p{scx=${script}}`)
+    .join("");
+/** These are too many to be ordinary, because the browser looks for a font for each new character. */
+const rareHan = String.raw`\u3400-\u4dbf\u{20000}-\u{3ffff}`;
+const letter = String.raw`(?![\p{M}\p{Emoji_Modifier}${rareHan}])[${scripts}\p{Extended_Pictographic}]`;
+const mark = String.raw`[\u0300-\u036f\u200c\u200d]|(?=\p{M})[${scripts}]`;
+const emoji = String.raw`(?:\p{Emoji_Modifier_Base}\p{Emoji_Modifier}|\p{Emoji}\ufe0f)[\u200d\u20e3]?`;
+/** Matches ordinary text, or captures one unusual character. Those can take a thousand times as long to lay out. */
+const ordinary = new RegExp(`(?:${emoji}|${letter}(?:${mark}){0,5})+|(.)`, "gsu");
+const maxUnusual = 20;
+
+/**
+ * Returns the beginning of a text that has at most maxUnusual unusual characters.
+ * @param {string} text
+ */
+function ordinaryPart(text) {
+  if (/^[ -~]*$/.test(text)) return text; // the browser needs milliseconds to compile the pattern
+  let unusual = 0;
+  for (const match of text.matchAll(ordinary)) {
+    if (match[1] && ++unusual > maxUnusual) return text.slice(0, match.index);
   }
-  return all.map((t) => folds[t.fold]);
+  return text;
+}
+
+/**
+ * Returns how many characters each long text gets among these texts.
+ * @param {string[]} texts
+ */
+export function shareOf(texts) {
+  const long = texts.filter((text) => text.length > minFolded);
+  if (long.reduce((sum, text) => sum + Math.min(text.length, folded), 0) <= foldedTogether) return folded;
+  return Math.max(minFolded, Math.floor(foldedTogether / long.length));
+}
+
+/**
+ * Returns the visible length of each of the texts that appear at once. Every view of messages
+ * must ask, or the messages of one sender can freeze the page (decision 54).
+ * @param {string[]} texts exactly as the view shows them
+ * @param {number} [most] characters of each
+ */
+export function visibleOf(texts, most = folded) {
+  const share = new RegExp(`^.{0,${Math.min(most, shareOf(texts))}}`, "su"); // slice would count an emoji twice
+  return texts.map((text) => ordinaryPart(share.exec(text)?.[0] ?? "").length);
 }
 
 /**
@@ -136,13 +163,22 @@ export function ordered(text) {
   return marks > 0 && marks <= maxDirections && rightToLeft.test(text) && !splitWord.test(text) ? text : without;
 }
 
+const code = (/** @type {string} */ c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`;
+
 /**
  * Replaces invisible characters, and those that change the text direction, with their codes.
  * @param {string} text
  */
-export function spelled(text) {
-  const code = (/** @type {string} */ c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return text.replace(controls, code).replace(directions, code);
+export const spelled = (text) => text.replace(controls, code).replace(directions, code);
+
+/**
+ * Returns all of a text in a form that is fast to lay out. After too many unusual characters,
+ * it has codes for everything but ASCII.
+ * @param {string} text
+ */
+export function tamed(text) {
+  const beginning = ordinaryPart(text);
+  return beginning + text.slice(beginning.length).replace(/[^\t -~]/g, code);
 }
 
 /** Returns one of twelve hues, always the same one for a name. @param {string} name */

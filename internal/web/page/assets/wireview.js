@@ -1,13 +1,19 @@
 // The wire view: the raw lines of our own connection, and what they mean.
-import { byId, el, layoutTime, write } from "./dom.js";
+import { byId, el, write } from "./dom.js";
 import { explain } from "./protocol.js";
 import { Scroll } from "./scroll.js";
-import { spelled, visibleOf } from "./text.js";
+import { chunks, spelled, tamed, visibleOf } from "./text.js";
 
 /** @typedef {"in" | "out" | "note"} Direction */
 
 /** The view has the last lines, up to this many. */
 const maxLines = 500;
+
+/**
+ * The view shows at most this many characters of a line until its row has the focus. Some
+ * long lines, such as alternating Hebrew and Latin letters, take the browser a tenth of a second.
+ */
+const folded = 500;
 
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });
 
@@ -59,11 +65,13 @@ export class WireView {
     const sign = el("span", "sign", { in: "←", out: "→", note: "·" }[direction]);
     sign.ariaLabel = { in: "from the server", out: "to the server", note: "connection" }[direction];
     sign.role = "img";
-    const raw = rawLine(whole, visible);
+    const beginning = whole.length > visible ? `${whole.slice(0, visible)}…` : whole;
+    const raw = el("bdi", "raw", beginning);
+    raw.dir = "ltr";
     const row = el("li", direction, el("time", "", time.format(at)), sign, raw);
     row.dataset.direction = direction;
     row.dataset.line = whole;
-    row.dataset.beginning = raw.textContent;
+    row.dataset.beginning = beginning;
     row.tabIndex = -1;
     return row;
   }
@@ -73,7 +81,7 @@ export class WireView {
     if (this.#drawer.hidden || this.#hold.checked || this.#scroll.held || this.#pending.length === 0) return;
     const focused = list.contains(document.activeElement);
     const lines = this.#pending.map(({ line }) => spelled(line));
-    const visible = visibleOf(lines, (line, length) => layoutTime(() => rawLine(line, length)));
+    const visible = visibleOf(lines, folded);
     list.append(...this.#pending.splice(0).map((pending, i) => this.#row(pending, lines[i], visible[i])));
     while (list.children.length > maxLines) list.firstElementChild?.remove();
     // Tab reaches one row; the arrow keys reach the others.
@@ -122,22 +130,12 @@ export class WireView {
 }
 
 /**
- * Makes the beginning of a line, which a row shows until it has the focus.
- * @param {string} whole
- * @param {number} visible characters of it
- */
-function rawLine(whole, visible) {
-  const raw = el("bdi", "raw", whole.length > visible ? `${whole.slice(0, visible)}…` : whole);
-  raw.dir = "ltr";
-  return raw;
-}
-
-/**
  * Shows a row's whole line, or its beginning.
  * @param {HTMLElement | null | undefined} row
  * @param {"line" | "beginning"} part
  */
 function show(row, part) {
   const raw = row?.querySelector(".raw");
-  if (raw) write(raw, row?.dataset[part] ?? "");
+  const text = tamed(row?.dataset[part] ?? "");
+  if (raw && raw.textContent !== text) raw.replaceChildren(...chunks(text));
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findCompletion, next } from "../assets/compose.js";
 import { messageClasses } from "../assets/log.js";
-import { day, hue, mentions, pieces, visibleOf } from "../assets/text.js";
+import { day, hue, mentions, pieces, tamed, visibleOf } from "../assets/text.js";
 
 const links = (text) => pieces(text).flatMap((p) => (p.href ? [p.text] : []));
 
@@ -108,33 +108,57 @@ test("completion goes through all matching names", () => {
   assert.equal(findCompletion("x", 1, ["bob"]), null);
 });
 
-/** Pretends that each "#" takes a tenth of a millisecond, and that all else is free. */
-const hashes = (text, visible) => (text.slice(0, visible).split("#").length - 1) / 10;
+const sentences = [
+  "Does it work now? Yes — “almost” (99 %) ¯\\_(ツ)_/¯ ",
+  "Tiếng Việt có nhiều dấu ".normalize("NFD"),
+  "Почему сервер не отвечает? Γιατί δεν απαντά; ",
+  "مَرْحَبًا، لماذا لا يستجيب socket؟ ",
+  "نمی\u200cدانم چرا کار نمی\u200cکند ",
+  "שָׁלוֹם, למה השרת לא עונה? ",
+  "नमस्ते, सर्वर जवाब क्यों नहीं देता हूँ। ",
+  "র\u200d্যাব কেন উত্তর দিচ্ছে না ",
+  "வணக்கம் నమస్కారం ನಮಸ್ಕಾರ നമസ്കാരം ශ්\u200dරී ",
+  "สวัสดีครับมีใครรู้ไหมว่าที่นี่ ",
+  "ကျွန်တော် လျှော့ပေးပါ ",
+  "សួស្តី\u200bអ្នក\u200bទាំងអស់\u200bគ្នា ",
+  "ሰላም ነው። გამარჯობა Բարեւ བསྒྲུབས་ ",
+  "你好，为什么socket没有响应？",
+  "サーバーが応答しません。「なぜ」〜",
+  "서버가 응답하지 않아요 ㅋㅋㅋ ",
+  "😀",
+  "👍🏽❤️👩🏽‍💻👨‍👩‍👧🇧🇷1️⃣🏳️‍🌈🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}",
+];
 
-test("a text is folded before it becomes slow", () => {
-  const texts = ["x".repeat(5000), "#".repeat(5000), "x".repeat(300) + "#".repeat(300), "#".repeat(20)];
-  assert.deepEqual(visibleOf(texts, hashes), [1000, 10, 250, 30]);
+test("an ordinary message is never folded, whatever the other texts are", () => {
+  const different = (i) => String.fromCodePoint(...Array.from({ length: 10 }, (_, k) => 0x4e00 + 10 * i + k));
+  const others = Array.from({ length: 980 }, (_, i) => different(i).repeat(100));
+  const messages = sentences.map((sentence) => [...sentence.repeat(250)].slice(0, 250).join(""));
+  const visible = visibleOf([...messages, ...others]);
+  for (const [i, message] of messages.entries()) assert.equal(visible[i], message.length, message);
+  assert.equal(visible.at(-1), 250);
 });
 
-test("a few slow measurements at each length do not fold a text", () => {
-  let calls = 0;
-  const interrupted = () => (++calls % 4 === 0 ? 0.1 : 20);
-  assert.deepEqual(visibleOf(["x".repeat(1000)], interrupted), [1000]);
+test("a text is folded after 20 unusual characters", () => {
+  for (const [unit, visible] of [
+    ["\u1a5e\u1954", 20], // rare scripts
+    ["\u13a0 ", 40],
+    ["\u3400", 20],
+    ["\u0685\u1dde\ufe03", 31], // variation selectors
+    ["a\ufe0f", 41],
+    ["\u{1f3fb}", 40], // skin tones without a person
+    ["\u0301", 20], // marks without a letter
+    [`a${"\u0301".repeat(99)}`, 26],
+    ["\u0378", 20], // not assigned
+  ]) {
+    assert.deepEqual(visibleOf([unit.repeat(500)]), [visible], unit);
+  }
 });
 
-test("one long pause does not fold the texts", () => {
-  const times = [5000];
-  const paused = () => times.pop() ?? 0.1;
-  assert.deepEqual(visibleOf(["x".repeat(100), "y".repeat(100)], paused), [125, 125]);
+test("a tamed text has codes after 20 unusual characters", () => {
+  assert.equal(tamed(`${"\u13a0".repeat(21)} é!`), `${"\u13a0".repeat(20)}\\u13a0 \\u00e9!`);
+  assert.equal(tamed("é".repeat(5000)), "é".repeat(5000));
 });
 
-test("measuring stops after a second, and the texts have had equal turns", () => {
-  let spent = 0;
-  const measure = (text, visible) => {
-    spent += hashes(text, visible);
-    return hashes(text, visible);
-  };
-  const visible = visibleOf([...Array(100).fill("#".repeat(1000)), "x".repeat(100)], measure);
-  assert.ok(spent < 1010, `${spent} ms`);
-  assert.deepEqual(visible.slice(-2), [10, 125]);
+test("texts that fit together are not folded earlier, however many they are", () => {
+  assert.equal(visibleOf([...Array(950).fill("x".repeat(112)), "x".repeat(900)]).at(-1), 900);
 });
