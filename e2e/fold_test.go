@@ -72,3 +72,30 @@ func TestSlowRowOfWire(t *testing.T) {
 		t.Errorf("the row is %+q, want codes at its end", got)
 	}
 }
+
+// TestFocusedRowLeaves pushes the row with the focus out of the wire view. Another row gets
+// the focus, but it stays folded, and the view still follows the end.
+func TestFocusedRowLeaves(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	tb := s.open(1280, 800)
+	tb.click("#show-wire")
+	tb.wait(`document.querySelector("#wire-lines li")`)
+	tb.do(twoFrames)
+	tb.run(`window.list = document.querySelector("#wire-lines"); list.lastElementChild.focus()`)
+	for range 600 {
+		c.request("msg "+strings.Repeat("long ", 250)+"tail", "msgok")
+	}
+	c.request("msg last", "msgok")
+	tb.waitText("last")
+	tb.do(twoFrames)
+	for fault, is := range map[string]string{
+		"no row has the focus":       `document.activeElement.parentElement !== list`,
+		"a row is unfolded":          `list.textContent.includes("tail")`,
+		"the view is not at its end": `list.scrollHeight - list.scrollTop - list.clientHeight > 4`,
+	} {
+		if get[bool](tb, is) {
+			t.Error(fault)
+		}
+	}
+}

@@ -28,11 +28,14 @@ export class WireView {
   #means = byId("wire-means");
   #hold = byId("wire-hold", HTMLInputElement);
   #scroll = new Scroll(this.#list, { released: () => this.draw() });
+  /** Is the view moving the focus? Only the user may unfold a row or scroll to it. */
+  #refocusing = false;
 
   constructor() {
     const list = this.#list;
     list.addEventListener("mouseover", ({ target }) => this.#explain(rowOf(target)));
     list.addEventListener("focusin", ({ target }) => {
+      if (this.#refocusing) return;
       const row = rowOf(target);
       show(row, "line");
       this.#select(row);
@@ -86,9 +89,11 @@ export class WireView {
     while (list.children.length > maxLines) list.firstElementChild?.remove();
     // Tab reaches one row; the arrow keys reach the others.
     if (!list.querySelector('[tabindex="0"]')) {
-      const row = /** @type {HTMLElement} */ (focused ? list.firstElementChild : list.lastElementChild);
+      const row = /** @type {HTMLElement} */ (focused && !this.#scroll.following ? list.firstElementChild : list.lastElementChild);
       row.tabIndex = 0;
-      if (focused) row.focus();
+      this.#refocusing = true;
+      if (focused) row.focus({ preventScroll: true });
+      this.#refocusing = false;
     }
     this.#scroll.follow();
   }
