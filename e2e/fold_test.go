@@ -99,3 +99,16 @@ func TestFocusedRowLeaves(t *testing.T) {
 		}
 	}
 }
+
+// TestShowMore unfolds a text in a rare script, which takes two clicks.
+func TestShowMore(t *testing.T) {
+	s := serve(t)
+	letters := func(n int) string { return strings.Repeat("\u13a0", n) }
+	s.dial().request("msg "+letters(1500), "msgok")
+	tb := s.open(1280, 800)
+	for _, folded := range []string{letters(20) + "Show all", letters(1020) + "Show more"} {
+		tb.waitText(folded)
+		tb.click("#log .text button")
+	}
+	tb.waitText(letters(1500))
+}

@@ -2,7 +2,7 @@
 // on the message and on the one before it. While the user reads, the position stays.
 import { arrange, button, byId, el, face, write } from "./dom.js";
 import { Scroll } from "./scroll.js";
-import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, shareOf, visibleOf } from "./text.js";
+import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, shareOf, unfolded, visibleOf } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
 /** @typedef {import("./chat.js").Conversation} Conversation */
@@ -407,7 +407,9 @@ function messageText(all, visible, expanded) {
   e.append(...parts(all, visible));
   if (e.textContent !== all) {
     const more = button("small", "Show all", () => {
-      e.replaceChildren(...parts(all));
+      visible = unfolded(all, visible);
+      more.textContent = "Show more";
+      e.replaceChildren(...parts(all, visible), ...(visible < all.length ? [more] : []));
       e.tabIndex = -1;
       e.focus({ preventScroll: true });
       expanded();

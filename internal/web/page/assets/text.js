@@ -59,16 +59,19 @@ const emoji = String.raw`(?:\p{Emoji_Modifier_Base}\p{Emoji_Modifier}|\p{Emoji}\
 /** Matches ordinary text, or captures one unusual character. Those can take a thousand times as long to lay out. */
 const ordinary = new RegExp(`(?:${emoji}|${letter}(?:${mark}){0,5})+|(.)`, "gsu");
 const maxUnusual = 20;
+/** A click shows this many more. Thousands at once would block the page for seconds. */
+const unusualPerClick = 1000;
 
 /**
- * Returns the beginning of a text that has at most maxUnusual unusual characters.
+ * Returns the beginning of a text that has few unusual characters.
  * @param {string} text
+ * @param {number} [most] unusual characters
  */
-function ordinaryPart(text) {
+function ordinaryPart(text, most = maxUnusual) {
   if (/^[ -~]*$/.test(text)) return text; // the browser needs milliseconds to compile the pattern
   let unusual = 0;
   for (const match of text.matchAll(ordinary)) {
-    if (match[1] && ++unusual > maxUnusual) return text.slice(0, match.index);
+    if (match[1] && ++unusual > most) return text.slice(0, match.index);
   }
   return text;
 }
@@ -93,6 +96,13 @@ export function visibleOf(texts, most = folded) {
   const share = new RegExp(`^.{0,${Math.min(most, shareOf(texts))}}`, "su"); // slice would count an emoji twice
   return texts.map((text) => ordinaryPart(share.exec(text)?.[0] ?? "").length);
 }
+
+/**
+ * Returns the visible length of a folded text after the user has asked for the rest.
+ * @param {string} text
+ * @param {number} visible its visible length before
+ */
+export const unfolded = (text, visible) => visible + ordinaryPart(text.slice(visible), unusualPerClick).length;
 
 /**
  * Splits a text into strings of at most about 100 characters, between words if possible.
