@@ -57,7 +57,7 @@ func (t *ServerT) UpTo(n int, what string) iter.Seq[int] {
 // AllOf is [ServerT.UpTo] for a check that proves nothing with fewer, and fails instead.
 func (t *ServerT) AllOf(n int, what string) iter.Seq[int] {
 	return t.count(n, 1, func(done int) {
-		t.FailBecause("the server is too slow for this check: look for a sleep, or raise --timeout", Timeout,
+		t.FailBecause("the server or the network is too slow for this check: look for a sleep, or raise --timeout", Timeout,
 			fmt.Sprintf("%d %s to be served in a few seconds", n, what), "the check gave up after %d", done)
 	})
 }
