@@ -10,8 +10,6 @@ import (
 	"parley/internal/session"
 )
 
-var newline = []byte{'\n'}
-
 // errWait means that a link can neither give nor take bytes now.
 var errWait = errors.New("not now")
 
@@ -112,9 +110,6 @@ func (c *Conn) queue() {
 	}
 }
 
-// work returns what input counts in a round.
-func work(input []byte) int { return len(input) + lineWork*bytes.Count(input, newline) }
-
 // readLine reads at most so many bytes, and more if no line ends in them. Otherwise thousands of
 // sessions could each hold most of a line, although its end has arrived (P-74).
 func (c *Conn) readLine(most int) bool {
@@ -134,9 +129,9 @@ func (c *Conn) read(most int) bool {
 		return false
 	}
 	now := c.loop.now
-	if lines := work(c.peer.Waiting()); lines > 0 {
+	if lines := len(c.peer.Waiting()); lines > 0 {
 		c.peer.Proceed(now)
-		c.loop.work += lines - work(c.peer.Waiting())
+		c.loop.input += lines - len(c.peer.Waiting())
 		c.queue()
 		return true
 	}
@@ -147,9 +142,10 @@ func (c *Conn) read(most int) bool {
 	c.readable = more
 	switch {
 	case len(b) > 0:
-		c.loop.work += work(b)
-		if c.unfinished += len(b); bytes.Contains(b, newline) {
-			c.unfinished = len(b) - bytes.LastIndexByte(b, newline[0]) - 1
+		c.loop.input += len(b)
+		c.unfinished += len(b)
+		if end := bytes.LastIndexByte(b, '\n'); end >= 0 {
+			c.unfinished = len(b) - end - 1
 		}
 		if c.Observer != nil {
 			c.Observer.Received(now, b)
@@ -231,7 +227,7 @@ func (c *Conn) sent(iov [][]byte, n int) {
 		}
 		n -= len(b)
 		before := c.cut
-		c.cut = b[len(b)-1] != newline[0]
+		c.cut = b[len(b)-1] != '\n'
 		c.Observer.Sent(c.loop.now, b, !before && !c.cut)
 	}
 }

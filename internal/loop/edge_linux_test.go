@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -222,6 +223,44 @@ func TestManySendPaddedMessages(t *testing.T) {
 		}
 	}
 }
+
+// A client sends much during a fan-out. The loop makes up for each long read with many writes.
+//
+// Rules: P-71
+func TestAFloodHardlyDelaysAFanOut(t *testing.T) {
+	const crowd = 100
+	h := open(t, "polled")
+	speaker := h.dial(t)
+	var all []*member
+	for range crowd {
+		h.dial(t)
+		h.loop.Do(func() { all = append(all, h.last) })
+	}
+	flooder, reads := h.dial(t), 0
+	h.loop.Do(func() {
+		h.last.conn.Observer = onRead(func() {
+			if slices.ContainsFunc(all, func(m *member) bool { return m.Queued() > 0 }) {
+				reads++
+			}
+		})
+		speaker.send("msg a\n")
+		arrived(t, speaker)
+		flooder.send(strings.Repeat("x", 40_000) + "\nsync\n") // two reads
+		arrived(t, flooder)
+	})
+	flooder.expect("", "msg Anonymous1 a", "cmderr line too long", "modeok")
+	h.loop.Do(func() {
+		if reads > 1 {
+			t.Errorf("the fan-out lasted for %d reads of the flood", reads)
+		}
+	})
+}
+
+// onRead is called after each read from a connection.
+type onRead func()
+
+func (f onRead) Received(time.Time, []byte) { f() }
+func (onRead) Sent(time.Time, []byte, bool) {}
 
 // counter counts the writes to a connection.
 type counter int

@@ -49,8 +49,8 @@ type Peer interface {
 }
 
 const (
-	// readSize is the maximum size of one read. All ready connections share it, but each gets
-	// minRead. With 15,000 of them, that takes 0.2 s.
+	// readSize is the maximum size of one read, and ends the reading of a round. All ready
+	// connections share it, but each gets minRead. With 15,000 of them, that takes 0.2 s.
 	readSize = 64 << 10
 	minRead  = 512
 	// longLine is how much of one line a connection may send in a turn, whatever its share is.
@@ -59,9 +59,6 @@ const (
 	// written once. An outbox can hold the messages of two sweeps while it waits. These
 	// must not make a slow reader of its peer (P-71b).
 	sweepSize = 64 << 10
-	// roundWork is how many bytes of input end the reading of a round. Each line counts lineWork more.
-	roundWork = 64 << 10
-	lineWork  = 40
 	// roundSize is how many bytes of answers end the reading of a round. A short line can ask for
 	// a long answer, and only the next round enforces the limit on memory (P-74).
 	roundSize = 1 << 20
@@ -74,6 +71,9 @@ const (
 	// often costs little and joins messages. With 1,000 recipients and one line at a
 	// time, a delivery costs a quarter of what it costs with 128 (decision 31).
 	sweepStep = 16
+	// bytesPerWrite of other input than messages add a write to the round. Both take about equally
+	// long, so a client that floods commands only doubles the time of a fan-out.
+	bytesPerWrite = 256
 	// checks is the number of searches for vanished peers within the timeout.
 	checks = 10
 	// turns is the maximum number of writes to one connection in a round.
@@ -103,7 +103,7 @@ type Loop struct {
 	ready  []*Conn // may have input
 	spoke  []*Conn // were read from in this round
 	turns  int     // how often a connection was read from
-	work   int     // done in this round; see roundWork
+	input  int     // bytes that took effect in this round
 	heard  int     // bytes of the messages that took effect in this sweep
 	// brought is the size of the messages that did not come from a connection in this sweep, by
 	// their recipient.
@@ -193,10 +193,10 @@ func (l *Loop) Run() {
 		l.now = time.Now()
 		l.poller.report()
 		l.takeMail()
-		l.readAll()
+		other := l.readAll()
 		l.giveTurns()
 		l.answer()
-		l.write()
+		l.write(sweepStep + max(other, 0)/bytesPerWrite)
 		l.expire()
 		if !l.now.Before(l.check) {
 			l.check = l.now.Add(l.silence / checks)
@@ -245,15 +245,16 @@ func (l *Loop) takeMail() {
 // readAll reads once from each ready connection, or handles lines that had to wait, as
 // far as the sweep allows. The next round begins with the rest. If many are ready, it reads
 // less from each, because the last one waits for the lines of all others.
-func (l *Loop) readAll() {
+// It returns how many bytes of input were not messages.
+func (l *Loop) readAll() (other int) {
 	ready := l.ready
-	l.ready, l.work = nil, 0
+	l.ready, l.input = nil, 0
 	most := max(readSize/max(len(ready), 1), minRead)
-	answers := 0
+	answers, heard := 0, l.heard
 	for i, c := range ready {
-		if l.heard >= sweepSize || l.work >= roundWork || answers >= roundSize {
+		if l.heard >= sweepSize || l.input >= readSize || answers >= roundSize {
 			l.ready = append(ready[i:], l.ready...)
-			return
+			break
 		}
 		l.turns++
 		c.queued = false
@@ -267,6 +268,7 @@ func (l *Loop) readAll() {
 		clear(ready)
 		l.ready = ready[:0]
 	}
+	return l.input - (l.heard - heard)
 }
 
 // giveTurns gives the next long answers.
@@ -291,9 +293,9 @@ func (l *Loop) answer() {
 	l.spoke = l.spoke[:0]
 }
 
-// write tends the next connections of the sweep. If none are left, it begins another
+// write tends the next n connections of the sweep. If none are left, it begins another
 // sweep.
-func (l *Loop) write() {
+func (l *Loop) write(n int) {
 	if l.swept == len(l.sweep) {
 		clear(l.sweep)
 		l.sweep, l.dirty = l.dirty, l.sweep[:0]
@@ -307,7 +309,7 @@ func (l *Loop) write() {
 			clear(l.brought)
 		}
 	}
-	for range min(sweepStep, len(l.sweep)-l.swept) {
+	for range min(n, len(l.sweep)-l.swept) {
 		if c := l.sweep[l.swept]; c.dirty {
 			c.tend()
 		}

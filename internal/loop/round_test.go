@@ -25,7 +25,7 @@ func TestEachRecipientHasItsTurns(t *testing.T) {
 				t.Errorf("got %v, want %v", got, want)
 			}
 			synctest.Wait()
-			l.write()
+			l.write(sweepStep)
 		}
 	})
 }
