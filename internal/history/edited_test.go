@@ -169,6 +169,11 @@ func TestSetBackWhileRunning(t *testing.T) {
 			if head, _ := m.page(proto.Page{Range: proto.Since, ID: kept, N: 10}); !strings.HasSuffix(head, "gap") {
 				t.Errorf("the running server answers %q", head)
 			}
+			crashed := newFile(t)
+			_, err := history.Backup(t.Context(), file, crashed)
+			if must(t, err); since(t, crashed, kept) != "history 1 gap" {
+				t.Error("the commit has not stored the gap")
+			}
 		}
 		m.h.Close(t.Context())
 		if head := since(t, file, kept); head != fmt.Sprintf("history %d gap", next) {

@@ -158,11 +158,8 @@ func groupsOf(batches []*batch) (groups [][]*batch) {
 // store puts a group on disk, and says how that went.
 func (l *Log) store(group []*batch) {
 	began := time.Now()
-	l.mu.Lock()
-	unkept := l.unkept
-	l.mu.Unlock()
 	newest := group[len(group)-1]
-	var erasures int64
+	var unkept, erasures int64
 	err := l.present()
 	if l.file.hurry.Load() {
 		err = errors.New("the server stopped before the disk had taken them")
@@ -175,6 +172,9 @@ func (l *Log) store(group []*batch) {
 			if err := insert(context.Background(), tx, group); err != nil {
 				return err
 			}
+			l.mu.Lock()
+			unkept = l.unkept
+			l.mu.Unlock()
 			// The file also says which messages are not in it.
 			return tx.QueryRow("UPDATE state SET newest = ?, at = ?, lost = max(lost, ?) RETURNING erasures",
 				newest.last(), newest.at, unkept).Scan(&erasures)
