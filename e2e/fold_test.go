@@ -73,8 +73,8 @@ func TestSlowRowOfWire(t *testing.T) {
 	}
 }
 
-// TestFocusedRowLeaves pushes the row with the focus out of the wire view. Another row gets
-// the focus, but it stays folded, and the view still follows the end.
+// TestFocusedRowLeaves pushes the row with the focus out of the wire view. The list gets
+// the focus, all rows stay folded, and the view still follows the end.
 func TestFocusedRowLeaves(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	c := s.dial()
@@ -90,7 +90,7 @@ func TestFocusedRowLeaves(t *testing.T) {
 	tb.waitText("last")
 	tb.do(twoFrames)
 	for fault, is := range map[string]string{
-		"no row has the focus":       `document.activeElement.parentElement !== list`,
+		"the list lacks the focus":   `document.activeElement !== list`,
 		"a row is unfolded":          `list.textContent.includes("tail")`,
 		"the view is not at its end": `list.scrollHeight - list.scrollTop - list.clientHeight > 4`,
 	} {

@@ -28,14 +28,12 @@ export class WireView {
   #means = byId("wire-means");
   #hold = byId("wire-hold", HTMLInputElement);
   #scroll = new Scroll(this.#list, { released: () => this.draw() });
-  /** Is the view moving the focus? Only the user may unfold a row or scroll to it. */
-  #refocusing = false;
 
   constructor() {
     const list = this.#list;
+    list.tabIndex = -1;
     list.addEventListener("mouseover", ({ target }) => this.#explain(rowOf(target)));
     list.addEventListener("focusin", ({ target }) => {
-      if (this.#refocusing) return;
       const row = rowOf(target);
       show(row, "line");
       this.#select(row);
@@ -91,9 +89,7 @@ export class WireView {
     if (!list.querySelector('[tabindex="0"]')) {
       const row = /** @type {HTMLElement} */ (focused && !this.#scroll.following ? list.firstElementChild : list.lastElementChild);
       row.tabIndex = 0;
-      this.#refocusing = true;
-      if (focused) row.focus({ preventScroll: true });
-      this.#refocusing = false;
+      if (focused) list.focus({ preventScroll: true }); // not the row: only the user may unfold it or scroll to it
     }
     this.#scroll.follow();
   }
@@ -111,10 +107,11 @@ export class WireView {
 
   /** @param {KeyboardEvent} event */
   #move(event) {
-    const row = /** @type {HTMLElement} */ (event.target);
+    const row = rowOf(event.target);
+    const selected = this.#list.querySelector('[tabindex="0"]');
     const to = {
-      ArrowUp: row.previousElementSibling,
-      ArrowDown: row.nextElementSibling,
+      ArrowUp: row ? row.previousElementSibling : selected,
+      ArrowDown: row ? row.nextElementSibling : selected,
       Home: this.#list.firstElementChild,
       End: this.#list.lastElementChild,
     }[event.key];
