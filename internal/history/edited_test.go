@@ -149,7 +149,7 @@ func TestCrashWithAFileFromTheFuture(t *testing.T) {
 	for range 10 { // each may have given IDs, and crashed before its first commit
 		given = m.h.Newest()
 		m.h.Close(t.Context())
-		if m = open(t, history.Options{File: file}); m.h.Newest() <= given {
+		if m = open(t, history.Options{File: file}); m.h.Newest() <= given || m.h.Newest() > given+1e7 {
 			t.Fatalf("a start at %d follows %d", m.h.Newest(), given)
 		}
 	}

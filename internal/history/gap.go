@@ -15,6 +15,10 @@ const gapMark = "-gap"
 // markTime is how long a message waits for the disk until a crash would leave the mark.
 const markTime = time.Second
 
+// unmarked is more IDs than a server gives until that mark exists. A start may skip them, so they are
+// few: as µs, they are four seconds.
+const unmarked = 1 << 22
+
 // loadGap makes all earlier messages a gap if the last server has left the mark.
 func (l *Log) loadGap() {
 	_, err := os.Lstat(l.lock.name + gapMark)

@@ -176,7 +176,7 @@ func (l *Log) load() error {
 		return fmt.Errorf("it is damaged: its newest ID is %d, and none above %d may be given", newest, int64(proto.MaxID))
 	}
 	if newest > l.given { // after a crash, the last IDs that were given are not in the file
-		l.given = beyond(newest, l.now())
+		l.given = newest + unmarked
 	}
 	l.loadGap()
 	if l.given > l.now().UnixMicro() { // the next start must be above this one, even without a commit
