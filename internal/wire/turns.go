@@ -20,7 +20,8 @@ type Turns struct {
 	starting int        // admitted goroutines that have not run yet
 	clock    float64    // bytes that a connection would have got if it had always waited
 	waiting  queue
-	crowd    int // the most that have waited since nobody did
+	crowd    int // the most that have waited lately
+	since    int // turns since that many waited
 
 	// yieldAt is when other goroutines must run again. The last to start of a batch owns it.
 	yieldAt time.Time
@@ -107,17 +108,17 @@ func (t *Turns) startsLast() bool {
 func (t *Turns) admit() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.starting, t.crowd = 0, max(t.crowd, len(t.waiting))
+	t.starting = 0
 	for room := batch; room > 0 && len(t.waiting) > 0; t.starting++ {
+		if t.since++; len(t.waiting) > t.crowd || t.since > 2*t.crowd { // by now the old crowd is served
+			t.crowd, t.since = len(t.waiting), 0
+		}
 		w := heap.Pop(&t.waiting).(waiter)
-		// Those who were served early still count, or the clock would pass all who wait. If the crowd
-		// has left long ago, that is too slow, so the clock also follows the turns.
+		// Those who were served early still count, or the clock would pass all who wait. If most of them
+		// have left, that is too slow, so the clock also follows the turns.
 		t.clock = max(t.clock+float64(w.size)/float64(t.crowd), w.end-float64(w.size+batch))
 		room -= w.size
 		close(w.admitted)
-	}
-	if len(t.waiting) == 0 {
-		t.crowd = 0
 	}
 }
 

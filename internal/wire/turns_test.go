@@ -127,7 +127,10 @@ func TestNewcomersStarveNobody(t *testing.T) {
 			}
 		})
 	}
-	for served.Load() < 2*crowd {
+	for range floods { // a peak that is over by the time of the longer turn
+		all.Go(func() { turns.Share().Wait(500) })
+	}
+	for served.Load() < 3*floods {
 		runtime.Gosched()
 	}
 	before := served.Load()
