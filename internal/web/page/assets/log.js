@@ -243,7 +243,7 @@ export class LogView {
    */
   #update(e, m) {
     e.classList.toggle("waiting", m.state === "waiting");
-    const resend = m.state === "refused" && e.querySelector("button");
+    const resend = m.state === "refused" && /** @type {HTMLButtonElement | null} */ (e.querySelector(".why button"));
     if (resend) resend.disabled = !this.#session.ready || performance.now() < this.#chat.blocked;
     const date = e.classList.contains("day") && e.querySelector(".day span");
     if (date) write(date, day(m.time)); // "Today" becomes "Yesterday" at midnight
