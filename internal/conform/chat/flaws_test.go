@@ -1,0 +1,138 @@
+package chat_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+	"parley/internal/conform/chat"
+)
+
+// A server that follows the assignment passes in the dialect of the course, even if it
+// differs from parley. Remarks name the differences.
+func TestStudentsServerPasses(t *testing.T) {
+	report := runCommanded(t, conform.Options{Address: startWrong(t, ""), SpamBlock: block})
+	told := make(map[string]string)
+	for i := range report.Results {
+		switch r := &report.Results[i]; r.Status {
+		case conform.Failed:
+			t.Errorf("%s %s: %s; expected %s; %s", r.Check.ID, r.Kind, r.Message, r.Expected, r.Cause)
+		case conform.Remark, conform.Skipped:
+			told[r.Check.ID] = r.Message
+		default:
+		}
+	}
+	for id, says := range map[string]string{
+		"sync-mode":             "no sync mode",
+		"inbox":                 "sync-mode",
+		"msg-given-name":        `"user`,
+		"login-without-name":    "loginerr incorrect username format",
+		"no-argument-taken":     "accepts no argument",
+		"privmsg-incomplete":    "msgerr incorrect format",
+		"privmsg-to-anonymous":  "msgerr incorrect recipient",
+		"users-order":           "the order of connecting",
+		"spam-eleventh-refused": `"msgerr spam\n"`,
+	} {
+		if !strings.Contains(told[id], says) {
+			t.Errorf("%s: %q does not say %q", id, told[id], says)
+		}
+	}
+}
+
+// A course may reward optional parts, so a server must not pass their checks without them.
+func TestBareServerPassesNothingOptional(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "bare"), SpamBlock: block}
+	for _, c := range chat.Checks() {
+		if c.Step == conform.ExtraStep && c.Points == 0 && !c.Strict {
+			opts.Only = append(opts.Only, c.ID)
+		}
+	}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if slices.Contains(opts.Only, r.Check.ID) && !r.Excused {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
+// A server that answers everything but help fails the check of help, and no other.
+func TestOnlyHelpIsMissing(t *testing.T) {
+	report := run(t, chat.Checks(), conform.Options{
+		Address: startWrong(t, "no-help"), Timeout: time.Second, Step: 20,
+		Only: []string{"help", "login", "users", "msg-reaches-others", "crlf", "two-in-one-segment", "cut-msg", "privmsg-delivered", "half-close"},
+	})
+	for _, r := range report.Results {
+		if failed := r.Status != conform.Passed && r.Status != conform.Remark; failed != (r.Check.ID == "help") {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
+// A stranger may join while the checker's silent client is not in the list yet.
+func TestStrangerIsNotTheSilentClient(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}
+	if r := runAlone(t, "users-gone-without-a-line", opts); r.Status != conform.Passed {
+		t.Errorf("%s: %s; expected %s", r.Status, r.Message, r.Expected)
+	}
+}
+
+// If a server takes more than a second for eleven messages, they are not spam.
+func TestSlowServerHasAFilter(t *testing.T) {
+	for _, dialect := range []conform.Dialect{conform.DialectCourse, conform.DialectParley} {
+		t.Run(string(dialect), func(t *testing.T) {
+			t.Parallel()
+			r := runAlone(t, "spam-eleventh-refused", conform.Options{Address: startWrong(t, "slow"), Dialect: dialect, SpamBlock: block})
+			if r.Status != conform.Skipped || !strings.Contains(r.Message, "more than a second") {
+				t.Errorf("%s: %s", r.Status, r.Message)
+			}
+		})
+	}
+}
+
+// Each flaw is found by the check for it, which explains it.
+func TestFlawsAreNamed(t *testing.T) {
+	for _, test := range []struct {
+		flaw, check string
+		dialect     conform.Dialect
+		says        string
+	}{
+		{"latin-1", "unknown-command", conform.DialectCourse, "the right meaning but other words"},
+		{"ends-at-letters", "text-letters", conform.DialectCourse, "; it has ended the connection of alice"},
+		{"deaf-at-letters", "text-letters", conform.DialectCourse, "; it no longer answers alice"},
+		{"begins", "command-only-begins-right", conform.DialectCourse, `it checks only how "msgs" begins`},
+		{"counts-one", "msg-count", conform.DialectCourse, "it was `msgok 1`"},
+		{"delivers-refused", "spam-refused-not-delivered", conform.DialectCourse, "still delivers the message"},
+		{"blocks-everybody", "spam-block-is-for-one", conform.DialectCourse, "msgerr spam"},
+		{"counts-for-ever", "spam-steady-talk", conform.DialectCourse, "msgerr spam"},
+		{"blocks-commands", "spam-commands-during-block", conform.DialectParley, `the usual answer to "help\n"`},
+		{"login-lifts", "spam-login-lifts-nothing", conform.DialectParley, `msgok`},
+		{"counts-lines", "spam-counts-messages", conform.DialectParley, `msgerr spam`},
+		{"inbox-by-name", "inbox-belongs-to-connection", conform.DialectParley, "the inbox belongs to the name"},
+		{"inbox-of-ten", "inbox-many", conform.DialectParley, "as message 1 in alice's inbox"},
+		{"inbox-of-the-oldest", "inbox-ten", conform.DialectCourse, "the newest of 20 messages"},
+		{"inbox-limits-only-public", "inbox-limits", conform.DialectParley, "there were 1010"},
+		{"inbox-holds-the-name", "name-free-in-any-state", conform.DialectParley, "stays taken"},
+		{"inbox-and-long-line-holds-the-name", "name-free-in-any-state", conform.DialectParley, "stays taken"},
+		{"counts-no-silent", "member-in-time", conform.DialectParley, "did not count bob"},
+		{"two-orders", "crowd-one-order", conform.DialectParley, "in which the listener got them"},
+		{"answers-first", "crowd-delivered-with-answer", conform.DialectParley, "because alice already has `msgok`"},
+		{"ends-with-another", "crowd-comes-and-goes", conform.DialectCourse, "closed"},
+		{"late-effect", "effects-before-answers", conform.DialectParley, "once in the list"},
+		{"", "privmsg-order-of-errors", conform.DialectParley, "msgerr unauthorized"},
+		{"locks-at-spam", "burst-answered", conform.DialectCourse, "nothing came to bob"},
+		{"hundred", "many-connections", conform.DialectCourse, "for each of 200"},
+		{"dies-at-garbage", "garbage", conform.DialectCourse, "closed"},
+		{"dies-at-a-long-line", "endless-line", conform.DialectCourse, "closed"},
+	} {
+		t.Run(test.check, func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{Address: startWrong(t, test.flaw), Dialect: test.dialect, SpamBlock: block, Timeout: time.Second}
+			r := runAlone(t, test.check, opts)
+			text := strings.Join([]string{string(r.Kind), r.Message, r.Expected, r.Cause}, "; ")
+			if r.Status != conform.Failed || !strings.Contains(text, test.says) {
+				t.Errorf("%s: %s", r.Status, text)
+			}
+		})
+	}
+}
