@@ -162,53 +162,29 @@ func TestManyGoOnAtOnce(t *testing.T) {
 func TestManySendMuch(t *testing.T) {
 	const crowd, each = 200, 2000
 	h := open(t, "polled")
-	c := h.dial(t)
-	var all []*client
-	for range crowd {
-		all = append(all, h.dial(t))
-	}
-	h.loop.Do(func() {
-		h.asked = func() { // the loop counts, because it continues while the answer travels
-			if before := h.stats.Lines[proto.Sync].Load(); before > crowd*each/10 {
-				t.Errorf("%d lines of others came first", before)
-			}
+	h.askBehind(crowd, strings.Repeat("sync\n", each), func() {
+		if before := h.stats.Lines[proto.Sync].Load(); before > crowd*each/10 {
+			t.Errorf("%d lines of others came first", before)
 		}
-		for _, p := range all {
-			p.send(strings.Repeat("sync\n", each))
-		}
-		for _, p := range all {
-			arrived(t, p)
-		}
-		c.send("users\n")
-		arrived(t, c)
 	})
-	if line, err := c.lines.ReadString('\n'); !strings.HasPrefix(line, "users ") {
-		t.Errorf("got %q, %v", line, err)
-	}
 }
 
-// Many clients send messages between lines that bring nobody anything. Only the messages make the loop
-// stop reading and write to everybody. Otherwise the wait would grow with the square of their number.
-//
-// Rules: P-71
-func TestManySendPaddedMessages(t *testing.T) {
-	const crowd = 300
-	h := open(t, "polled")
+// askBehind has a crowd of clients send input while the loop stands still, and then another ask for
+// the users. The loop calls asked in that client's turn, because it continues while the answer
+// travels. askBehind returns the number of writes to the last of the crowd until then.
+func (h *house) askBehind(crowd int, input string, asked func()) (writes int) {
+	t := h.t
 	c := h.dial(t)
 	var all []*client
 	for range crowd {
 		all = append(all, h.dial(t))
 	}
-	var writes counter
+	var sent counter
 	h.loop.Do(func() {
-		h.last.conn.Observer = &writes
-		h.asked = func() {
-			if writes > 10 {
-				t.Errorf("a client got %d writes for %d short messages", writes, crowd)
-			}
-		}
+		h.last.conn.Observer = &sent
+		h.asked = func() { writes = int(sent); asked() }
 		for _, p := range all {
-			p.send("msg a" + strings.Repeat("\n", 500))
+			p.send(input)
 		}
 		for _, p := range all {
 			arrived(t, p)
@@ -221,6 +197,19 @@ func TestManySendPaddedMessages(t *testing.T) {
 		if line, err = c.lines.ReadString('\n'); err != nil {
 			t.Fatal(err)
 		}
+	}
+	h.loop.Do(func() {}) // orders the loop's assignment before our return
+	return writes
+}
+
+// Many clients send messages between lines that bring nobody anything. Only the messages make the loop
+// stop reading and write to everybody. Otherwise the wait would grow with the square of their number.
+//
+// Rules: P-71
+func TestManySendPaddedMessages(t *testing.T) {
+	const crowd = 300
+	if writes := open(t, "polled").askBehind(crowd, "msg a"+strings.Repeat("\n", 500), func() {}); writes > 10 {
+		t.Errorf("a client got %d writes for %d short messages", writes, crowd)
 	}
 }
 
@@ -274,29 +263,11 @@ func (n *counter) Sent(time.Time, []byte, bool) { *n++ }
 func TestManySendALongLine(t *testing.T) {
 	const crowd = 100
 	h := open(t, "polled")
-	c := h.dial(t)
-	var all []*client
-	for range crowd {
-		all = append(all, h.dial(t))
-	}
-	h.loop.Do(func() {
-		h.asked = func() {
-			if n := h.stats.Lines[proto.Sync].Load(); n < crowd {
-				t.Errorf("only %d lines were complete after a turn for each", n)
-			}
+	h.askBehind(crowd, "sync"+strings.Repeat(" ", 8000)+"\n", func() {
+		if n := h.stats.Lines[proto.Sync].Load(); n < crowd {
+			t.Errorf("only %d lines were complete after a turn for each", n)
 		}
-		for _, p := range all {
-			p.send("sync" + strings.Repeat(" ", 8000) + "\n")
-		}
-		for _, p := range all {
-			arrived(t, p)
-		}
-		c.send("users\n")
-		arrived(t, c)
 	})
-	if line, err := c.lines.ReadString('\n'); !strings.HasPrefix(line, "users ") {
-		t.Errorf("got %q, %v", line, err)
-	}
 }
 
 // Many clients connect, send a lot and leave at once. The loop handles the lines of some before it

@@ -50,7 +50,7 @@ type Peer interface {
 
 const (
 	// readSize is the maximum size of one read, and ends the reading of a round. All ready
-	// connections share it, but each gets minRead. With 15,000 of them, that takes 0.2 s.
+	// connections share it, but each gets minRead. With 15,000 of them, an answer took 0.3 s.
 	readSize = 64 << 10
 	minRead  = 512
 	// longLine is how much of one line a connection may send in a turn, whatever its share is.
@@ -71,8 +71,8 @@ const (
 	// often costs little and joins messages. With 1,000 recipients and one line at a
 	// time, a delivery costs a quarter of what it costs with 128 (decision 31).
 	sweepStep = 16
-	// bytesPerWrite of other input than messages add a write to the round. Both take about equally
-	// long, so a client that floods commands only doubles the time of a fan-out.
+	// bytesPerWrite of other input than messages add a write to the round. Otherwise one client
+	// that floods commands would get a long read for every few writes of a fan-out.
 	bytesPerWrite = 256
 	// checks is the number of searches for vanished peers within the timeout.
 	checks = 10
