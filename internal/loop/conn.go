@@ -71,6 +71,18 @@ func (c *Conn) Touch() {
 	}
 }
 
+// Urge is Touch for a private message, which is written in this round. So it need not count towards a
+// sweep, which would make others wait for a write to everybody. Only the loop's goroutine may call it.
+func (c *Conn) Urge() {
+	l := c.loop
+	c.Touch()
+	l.spoke = append(l.spoke, c)
+	if c.peer.Queued() > sweepSize {
+		l.urged = true
+		l.watch(c)
+	}
+}
+
 // Hear is Touch for a session that can now handle lines which had to wait. Only the
 // loop's goroutine may call it.
 func (c *Conn) Hear() {

@@ -176,8 +176,9 @@ func (h *house) askBehind(crowd int, input string, asked func()) (writes int) {
 	t := h.t
 	c := h.dial(t)
 	var all []*client
-	for range crowd {
+	for i := range crowd {
 		all = append(all, h.dial(t))
+		all[i].expect(fmt.Sprintf("login %032d\n", i), "loginok")
 	}
 	var sent counter
 	h.loop.Do(func() {
@@ -208,8 +209,59 @@ func (h *house) askBehind(crowd int, input string, asked func()) (writes int) {
 // Rules: P-71
 func TestManySendPaddedMessages(t *testing.T) {
 	const crowd = 300
-	if writes := open(t, "polled").askBehind(crowd, "msg a"+strings.Repeat("\n", 500), func() {}); writes > 10 {
-		t.Errorf("a client got %d writes for %d short messages", writes, crowd)
+	for _, padding := range []string{strings.Repeat("\n", 500), "privmsg nobody " + strings.Repeat("\xff", 4000) + "\n"} {
+		if writes := open(t, "polled").askBehind(crowd, padding+"msg a\n", func() {}); writes > 10 {
+			t.Errorf("%.20q: a client got %d writes for %d short messages", padding, writes, crowd)
+		}
+	}
+}
+
+// Many clients send private messages to one, more than may wait for it. The loop writes in between.
+//
+// Rules: P-71
+func TestManyWhisperAtOnce(t *testing.T) {
+	const crowd, each = 100, 40
+	h := open(t, "polled")
+	h.loop.Do(func() { h.opts.OutboxLimit = 100_000 })
+	reader := h.dial(t)
+	reader.expect("login a\n", "loginok")
+	h.askBehind(crowd, strings.Repeat("privmsg a x\n", each), func() {})
+	for i := range crowd * each {
+		if line, err := reader.lines.ReadString('\n'); err != nil {
+			t.Fatalf("%d messages, then %.20q, %v", i, line, err)
+		}
+	}
+}
+
+// Many clients send a short command during a fan-out. Each of their reads earns it a write, which the
+// answers do not use up.
+//
+// Rules: P-71
+func TestCommandsHardlyDelayAFanOut(t *testing.T) {
+	const crowd = 200
+	h := open(t, "polled")
+	var askers []*client
+	for range crowd {
+		askers = append(askers, h.dial(t))
+	}
+	for range crowd {
+		h.dial(t)
+	}
+	waiting := make(chan int)
+	h.loop.Do(func() {
+		for _, p := range askers {
+			p.send("x\n")
+		}
+		for _, p := range askers {
+			arrived(t, p)
+		}
+		h.loop.Post(func() { // in the round that reads them
+			h.hub.Publish(nil, hub.NewBlock([]byte("msg amy hi\n"), 1))
+			h.loop.Post(func() { waiting <- h.last.Queued() })
+		})
+	})
+	if <-waiting > 0 {
+		t.Error("the message still waits after a round with as many answers as other recipients")
 	}
 }
 

@@ -122,7 +122,9 @@ func (g *guest) wrote(out []byte, err error) {
 		g.conn.sent([][]byte{out}, len(out))
 		peer.Wrote(now, len(out))
 	}
-	g.conn.Touch()
+	if g.conn.Touch(); g.loop.urged { // all reading waits for such writes, so they do not wait for the sweep
+		g.loop.spoke = append(g.loop.spoke, &g.conn)
+	}
 }
 
 // charge adds new messages to what the writer owes. They count twice, so that it also catches up

@@ -53,17 +53,20 @@ func (h *house) late(t *testing.T, wait func()) *member {
 // Rules: P-71
 func TestALateWriter(t *testing.T) {
 	const messages = 40_000 // three times the limit
-	h := open(t, "polled")
-	h.loop.Do(func() { h.opts.OutboxLimit = 256 << 10 }) // for the messages of one read, but not of two
-	talker := h.dial(t)
-	h.late(t, func() {
-		for range 20 {
-			h.loop.Do(func() {})
+	for _, line := range []string{"msg text\n", "privmsg Anonymous2 text\n"} {
+		h := open(t, "polled")
+		h.loop.Do(func() { h.opts.OutboxLimit = 256 << 10 }) // for the messages of one read, but not of two
+		talker := h.dial(t)
+		talker.expect("login a\n", "loginok")
+		h.late(t, func() {
+			for range 20 {
+				h.loop.Do(func() {})
+			}
+		})
+		go func() { _, _ = io.WriteString(talker, strings.Repeat(line, messages)) }()
+		for range messages {
+			talker.expect("", "msgok 1")
 		}
-	})
-	go func() { _, _ = io.WriteString(talker, strings.Repeat("msg text\n", messages)) }()
-	for range messages {
-		talker.expect("", "msgok 1")
 	}
 }
 

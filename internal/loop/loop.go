@@ -55,7 +55,7 @@ const (
 	minRead  = 512
 	// longLine is how much of one line a connection may send in a turn, whatever its share is.
 	longLine = 16 << 10
-	// sweepSize is how many bytes of messages take effect until every outbox is
+	// sweepSize is how many bytes of public messages take effect until every outbox is
 	// written once. An outbox can hold the messages of two sweeps while it waits. These
 	// must not make a slow reader of its peer (P-71b).
 	sweepSize = 64 << 10
@@ -71,8 +71,8 @@ const (
 	// often costs little and joins messages. With 1,000 recipients and one line at a
 	// time, a delivery costs a quarter of what it costs with 128 (decision 31).
 	sweepStep = 16
-	// bytesPerWrite of other input than messages add a write to the round. Otherwise one client
-	// that floods commands would get a long read for every few writes of a fan-out.
+	// bytesPerWrite of other input than public messages add a write to the round, and so does each
+	// read without one. Otherwise a flood of commands would slow a fan-out down.
 	bytesPerWrite = 256
 	// checks is the number of searches for vanished peers within the timeout.
 	checks = 10
@@ -101,10 +101,11 @@ type Loop struct {
 	check  time.Time // when to search for vanished peers
 	timers timers
 	ready  []*Conn // may have input
-	spoke  []*Conn // were read from in this round
+	spoke  []*Conn // were read from in this round, or got a private message
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
-	heard  int     // bytes of the messages that took effect in this sweep
+	heard  int     // bytes of the public messages that took effect in this sweep
+	urged  bool    // much waits for the recipient of a private message
 	// brought is the size of the messages that did not come from a connection in this sweep, by
 	// their recipient.
 	brought map[string]int
@@ -193,10 +194,10 @@ func (l *Loop) Run() {
 		l.now = time.Now()
 		l.poller.report()
 		l.takeMail()
-		other := l.readAll()
+		writes := l.readAll()
 		l.giveTurns()
 		l.answer()
-		l.write(sweepStep + max(other, 0)/bytesPerWrite)
+		l.write(sweepStep + writes)
 		l.expire()
 		if !l.now.Before(l.check) {
 			l.check = l.now.Add(l.silence / checks)
@@ -219,7 +220,7 @@ func (l *Loop) wait() {
 		return
 	}
 	if len(l.ready) > 0 {
-		if l.heard >= sweepSize && l.lags() {
+		if l.pauses() && l.lags() {
 			runtime.Gosched() // a listener that waits for its turn ends each wait at once
 			l.poller.wait(l.now.Add(lagCheck))
 		}
@@ -245,14 +246,15 @@ func (l *Loop) takeMail() {
 // readAll reads once from each ready connection, or handles lines that had to wait, as
 // far as the sweep allows. The next round begins with the rest. If many are ready, it reads
 // less from each, because the last one waits for the lines of all others.
-// It returns how many bytes of input were not messages.
-func (l *Loop) readAll() (other int) {
+// It returns how many writes make up for the input that was no public message.
+func (l *Loop) readAll() (writes int) {
 	ready := l.ready
 	l.ready, l.input = nil, 0
 	most := max(readSize/max(len(ready), 1), minRead)
 	answers, heard := 0, l.heard
+	l.urged = l.urged && l.lags()
 	for i, c := range ready {
-		if l.heard >= sweepSize || l.input >= readSize || answers >= roundSize {
+		if l.pauses() || l.input >= readSize || answers >= roundSize {
 			l.ready = append(ready[i:], l.ready...)
 			break
 		}
@@ -261,15 +263,20 @@ func (l *Loop) readAll() (other int) {
 		if queued, spoken := c.peer.Queued(), c.peer.Spoken(); c.readLine(most) {
 			l.spoke = append(l.spoke, c)
 			answers += c.peer.Queued() - queued
-			l.heard += c.peer.Spoken() - spoken
+			if l.heard += c.peer.Spoken() - spoken; c.peer.Spoken() == spoken {
+				writes++
+			}
 		}
 	}
 	if l.ready == nil {
 		clear(ready)
 		l.ready = ready[:0]
 	}
-	return l.input - (l.heard - heard)
+	return writes + max(l.input-(l.heard-heard), 0)/bytesPerWrite
 }
+
+// pauses reports whether messages must be written before the loop reads more.
+func (l *Loop) pauses() bool { return l.heard >= sweepSize || l.urged }
 
 // giveTurns gives the next long answers.
 func (l *Loop) giveTurns() {
@@ -300,20 +307,26 @@ func (l *Loop) write(n int) {
 		clear(l.sweep)
 		l.sweep, l.dirty = l.dirty, l.sweep[:0]
 		for _, c := range l.sweep {
-			if g, ok := c.link.(*guest); ok && !c.closed && g.charge() > sweepSize {
-				l.behind[g] = struct{}{}
-			}
+			l.watch(c)
 		}
 		if l.swept = 0; !l.lags() {
 			l.heard = 0
 			clear(l.brought)
 		}
 	}
-	for range min(n, len(l.sweep)-l.swept) {
+	for ; n > 0 && l.swept < len(l.sweep); l.swept++ {
+		// Those that got an answer are tended already. If they counted, sweeps would grow without end.
 		if c := l.sweep[l.swept]; c.dirty {
 			c.tend()
+			n--
 		}
-		l.swept++
+	}
+}
+
+// watch notes c for lags, if it is a guest whose writer owes much output.
+func (l *Loop) watch(c *Conn) {
+	if g, ok := c.link.(*guest); ok && !c.closed && g.charge() > sweepSize {
+		l.behind[g] = struct{}{}
 	}
 }
 

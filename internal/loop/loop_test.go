@@ -117,8 +117,11 @@ func (h *house) serve(c *loop.Conn) loop.Peer {
 }
 
 func (m *member) Deliver(b *hub.Block) {
-	m.Session.Deliver(m.h.loop.Now(), b)
-	m.conn.Touch()
+	if m.Session.Deliver(m.h.loop.Now(), b); b.Private() {
+		m.conn.Urge()
+	} else {
+		m.conn.Touch()
+	}
 }
 
 func (m *member) NameLost() {}
@@ -143,6 +146,10 @@ func (m *member) Ask(a session.Ask) (r session.Reply, ok bool) {
 				m.conn.Touch()
 			})
 		}
+	case session.Rename:
+		r.Err = m.h.hub.Rename(m.in, a.Name)
+	case session.Whisper:
+		r.Err = m.h.hub.Whisper(a.Name, a.Block)
 	case session.Users:
 		if m.h.asked != nil {
 			m.h.asked()

@@ -89,6 +89,7 @@ func TestTurnsAreGivenBack(t *testing.T) {
 type conn struct{}
 
 func (conn) Touch() {}
+func (conn) Urge()  {}
 func (conn) Hear()  {}
 
 func (conn) InTurn(answer func()) { answer() }

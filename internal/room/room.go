@@ -53,10 +53,12 @@ type Room interface {
 }
 
 // Conn is the connection of a member. Touch reports that the session has output or has
-// changed. Hear reports that it has a reply and may handle more lines. InTurn calls answer
-// after those that wait already, while the other commands of everybody continue.
+// changed, and Urge that it has a private message. Hear reports that it has a reply and may
+// handle more lines. InTurn calls answer after those that wait already, while the other commands
+// of everybody continue.
 type Conn interface {
 	Touch()
+	Urge()
 	Hear()
 	InTurn(answer func())
 }
@@ -106,8 +108,11 @@ func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
 
 // Deliver queues a block of messages.
 func (m *Member) Deliver(b *hub.Block) {
-	m.Session.Deliver(m.out.Now(), b)
-	m.conn.Touch()
+	if m.Session.Deliver(m.out.Now(), b); b.Private() {
+		m.conn.Urge()
+	} else {
+		m.conn.Touch()
+	}
 }
 
 // NameLost ends the session: its name now belongs to another member. Lines that wait have no

@@ -112,6 +112,7 @@ func (d *direct) takeMail(f func()) {
 
 // Touch has nothing to do: after each call all look whether something has come.
 func (*direct) Touch() {}
+func (*direct) Urge()  {}
 func (*direct) Hear()  {}
 
 func (*direct) InTurn(answer func()) { answer() }

@@ -135,6 +135,9 @@ func (v *visit) meet(head []byte) {
 // Touch makes the loop look at the session, which has new output or a new state.
 func (v *visit) Touch() { v.conn.Touch() }
 
+// Urge is Touch for a session that has a private message.
+func (v *visit) Urge() { v.conn.Urge() }
+
 // Hear is Touch for a session that can handle lines again.
 func (v *visit) Hear() { v.conn.Hear() }
 

@@ -243,9 +243,8 @@ func (s *Session) privmsg(now time.Time, c proto.Command) Answer {
 	if string(c.Name) == s.name {
 		s.flush() // the message must not overtake the answers before it
 	}
-	line := proto.AppendPrivate(nil, s.name, c.Text)
-	s.spoken += len(line) + stampSize
-	return ask(Ask{Kind: Whisper, Name: string(c.Name), Block: hub.NewBlock(line, 1)})
+	b := hub.NewBlock(proto.AppendPrivate(nil, s.name, c.Text), 1)
+	return ask(Ask{Kind: Whisper, Name: string(c.Name), Block: b})
 }
 
 func (s *Session) whispered(b *hub.Block, err error) {

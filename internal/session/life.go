@@ -278,7 +278,7 @@ func (l *Life) Queued() int { return l.out.waiting }
 // Delivered returns the size of all messages that were queued so far, in bytes.
 func (l *Life) Delivered() int { return l.delivered }
 
-// Spoken returns the bytes of all messages from the peer so far, as a recipient with stamps gets them.
+// Spoken returns the bytes of all public messages from the peer so far, with their stamps.
 func (l *Life) Spoken() int { return l.spoken }
 
 // Deadline returns the time for the next call of [Life.Timeout]; zero is never.

@@ -76,6 +76,7 @@ func (w *world) connect() {
 
 // Touch has nothing to do: the world looks at everybody after each step.
 func (*peer) Touch() {}
+func (*peer) Urge()  {}
 func (*peer) Hear()  {}
 
 func (*peer) InTurn(answer func()) { answer() }

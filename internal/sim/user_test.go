@@ -53,8 +53,9 @@ type ownership struct {
 	freed int // when it knew that the name is free
 }
 
-// Touch is for the room; the loop looks after everybody anyway.
+// Touch and Urge are for the room; the loop looks after everybody anyway.
 func (u *user) Touch() {}
+func (u *user) Urge()  {}
 
 // Hear gives the user its turn at once.
 func (u *user) Hear() { u.Proceed(time.Now()) }
