@@ -85,3 +85,9 @@ func (l *Log) Prune() { l.prune() }
 
 // LogStep is how much the log of changes shrinks at once.
 const LogStep = logLimit
+
+// MayPassMerge reports whether a long step of a merge would be cancelled now.
+func (l *Log) MayPassMerge() bool { return l.mayPassMerge() }
+
+// MaxUnmerged is how many bytes may pass a merge.
+const MaxUnmerged = maxUnmerged

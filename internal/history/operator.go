@@ -150,46 +150,6 @@ func removeSome(tx *sql.Tx, condition, note string, arg any) (removed int64, err
 	return result.RowsAffected() // of the last statement
 }
 
-// setIndex changes a setting of the index, which stays in the file.
-func (f *file) setIndex(ctx context.Context, name string, value int) error {
-	return f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
-		_, err = tx.Exec("INSERT INTO word (word, rank) VALUES (?, ?)", name, value)
-		return false, err
-	})
-}
-
-// merge merges some pages of the index. There are more if it wrote so many: what a server
-// adds meanwhile is less.
-func merge(tx *sql.Tx) (more bool, err error) {
-	var before, after int
-	const changes = "SELECT total_changes()"
-	if err := tx.QueryRow(changes).Scan(&before); err != nil {
-		return false, err
-	}
-	if _, err := tx.Exec("INSERT INTO word (word, rank) VALUES ('merge', ?)", mergePages); err != nil {
-		return false, err
-	}
-	err = tx.QueryRow(changes).Scan(&after)
-	return after-before >= mergePages, err
-}
-
-// rewriteIndex merges all of the index, because only that drops the words of erased messages. Then it
-// empties SQLite's log, which has old pages.
-func (f *file) rewriteIndex(ctx context.Context) error {
-	// Without it, FTS5 leaves an index in three parts as it is, with the work half done.
-	if err := f.setIndex(ctx, "usermerge", 2); err != nil {
-		return err
-	}
-	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
-	if err == nil {
-		err = f.gently(ctx, merge)
-	}
-	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
-		return err
-	}
-	return f.awaitEmptyLog(ctx)
-}
-
 // awaitEmptyLog empties SQLite's log of changes as soon as nobody reads from it.
 func (f *file) awaitEmptyLog(ctx context.Context) error {
 	for until := time.Now().Add(lockTime); ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {

@@ -49,14 +49,6 @@ func (l *Log) tendMessages() {
 	l.repeat(pruneEvery, l.prune)
 }
 
-// tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
-// whose senders would wait for up to a second.
-func (l *Log) tendIndex() {
-	_ = l.file.setIndex(l.life, "automerge", 0)
-	_ = l.file.setIndex(l.life, "crisismerge", 256)
-	l.tend(func(bool) { l.noteDamage(l.file.gently(l.life, merge)) })
-}
-
 // noteDamage notes if a change has found an emptied log. No message may come whose commit finds it.
 func (l *Log) noteDamage(err error) {
 	if errors.Is(err, errDamaged) {

@@ -43,6 +43,7 @@ func (l *Log) enqueue(b *batch) {
 	l.disk.Waiting += b.n
 	l.queue = append(l.queue, b)
 	l.queued += b.cost()
+	l.unmerged += int64(b.cost())
 	select {
 	case l.wake <- struct{}{}:
 	default:

@@ -1,0 +1,102 @@
+package history
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"time"
+)
+
+const (
+	// longStep is the time after which a step of a merge gives way to messages.
+	longStep = 25 * time.Millisecond
+	// maxUnmerged is how many bytes of messages may pass a merge. Without a limit, parts of the
+	// index would pile up until SQLite merges all of them within a commit.
+	maxUnmerged = 1 << 20
+)
+
+// tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
+// whose senders would wait for up to a second.
+func (l *Log) tendIndex() {
+	_ = l.file.setIndex(l.life, "automerge", 0)
+	_ = l.file.setIndex(l.life, "crisismerge", 256)
+	l.tend(func(bool) {
+		err := l.file.gently(l.life, l.mergeOrGiveWay)
+		l.noteDamage(err)
+		if err == nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.unmerged = 0
+		}
+	})
+}
+
+// mergeOrGiveWay is merge, but it cancels a long step when messages wait for the file. So such a
+// step succeeds in a pause of the chat. No budget can shorten it, because FTS5 stops only between
+// two words, and does not count erased ones.
+func (l *Log) mergeOrGiveWay(tx *sql.Tx) (more bool, err error) {
+	ctx, cancel := context.WithCancel(l.life)
+	watched := make(chan struct{})
+	defer func() { cancel(); <-watched }()
+	go func() {
+		defer close(watched)
+		for wait := longStep; ; wait = groupTime {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(wait):
+			}
+			if l.mayPassMerge() {
+				cancel()
+			}
+		}
+	}()
+	return merge(ctx, tx)
+}
+
+// mayPassMerge reports whether messages wait for the file, and a merge can still wait for them.
+func (l *Log) mayPassMerge() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.queue) > 0 && l.unmerged <= maxUnmerged
+}
+
+// setIndex changes a setting of the index, which stays in the file.
+func (f *file) setIndex(ctx context.Context, name string, value int) error {
+	return f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
+		_, err = tx.Exec("INSERT INTO word (word, rank) VALUES (?, ?)", name, value)
+		return false, err
+	})
+}
+
+// merge merges some pages of the index. There are more if it wrote so many: what a server
+// adds meanwhile is less.
+func merge(ctx context.Context, tx *sql.Tx) (more bool, err error) {
+	var before, after int
+	const changes = "SELECT total_changes()"
+	if err := tx.QueryRow(changes).Scan(&before); err != nil {
+		return false, err
+	}
+	if _, err := tx.ExecContext(ctx, "INSERT INTO word (word, rank) VALUES ('merge', ?)", mergePages); err != nil {
+		return false, err
+	}
+	err = tx.QueryRow(changes).Scan(&after)
+	return after-before >= mergePages, err
+}
+
+// rewriteIndex merges all of the index, because only that drops the words of erased messages. Then it
+// empties SQLite's log, which has old pages.
+func (f *file) rewriteIndex(ctx context.Context) error {
+	// Without it, FTS5 leaves an index in three parts as it is, with the work half done.
+	if err := f.setIndex(ctx, "usermerge", 2); err != nil {
+		return err
+	}
+	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
+	if err == nil {
+		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) { return merge(ctx, tx) })
+	}
+	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
+		return err
+	}
+	return f.awaitEmptyLog(ctx)
+}

@@ -1,0 +1,62 @@
+package history_test
+
+import (
+	"database/sql"
+	"strings"
+	"testing"
+
+	"parley/internal/history"
+)
+
+// A step of a merge can take seconds, for example after an erase. Neither a sender nor a stop waits for it.
+//
+// Rules: X-4, P-73
+func TestALongMergeGivesWay(t *testing.T) {
+	file := stored(t, "first")
+	edit(t, file, `CREATE TRIGGER endless BEFORE DELETE ON word_data BEGIN
+		SELECT count(*) FROM (WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT i FROM n); END`)
+	m := open(t, history.Options{File: file})
+	other, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(300)")
+	must(t, err)
+	defer other.Close()
+	awaitMerge := func() {
+		await(t, "a merge has locked the file", func() bool {
+			_, err := other.Exec("BEGIN IMMEDIATE; ROLLBACK")
+			return err != nil
+		})
+	}
+	await(t, "SQLite no longer merges in commits", func() bool {
+		return other.QueryRow("SELECT v FROM word_config WHERE k = 'crisismerge'").Scan(new(int)) == nil
+	})
+	for range 4 { // so many parts are merged
+		m.say("more").Stored()
+	}
+	awaitMerge()
+	if !m.say("passes").Stored() {
+		t.Error("not stored")
+	}
+	if got := m.h.Pragma("busy_timeout"); got != "0" {
+		t.Errorf("the cancelled step has cost the writer its connection: busy_timeout is %s", got)
+	}
+	awaitMerge()
+}
+
+// A flood cannot put merges off for ever.
+func TestAFloodWaitsForMerges(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	passes := func(text string) bool {
+		unlock := lockFile(t, file)
+		saved := m.say(text)
+		defer saved.Stored()
+		defer unlock()
+		return m.h.MayPassMerge()
+	}
+	if m.h.MayPassMerge() || !passes("one") {
+		t.Error("a merge must give way if a message waits, and only then")
+	}
+	if passes(strings.Repeat(".", history.MaxUnmerged)) {
+		t.Error("a merge gives way to a flood")
+	}
+	await(t, "merges give way again", func() bool { return passes("two") })
+}
