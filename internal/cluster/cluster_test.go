@@ -153,3 +153,18 @@ func TestSkippedMember(t *testing.T) {
 		t.Errorf("login afterwards: %v", err)
 	}
 }
+
+// Blocks from all nodes follow each other in memory, so that an outbox holds them as one entry.
+//
+// Rules: P-74
+func TestBlocksShareAnArray(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	one, two := open(t, nats, cluster.Options{Node: "one"}), open(t, nats, cluster.Options{Node: "two"})
+	near, listener, far := join(t, one), join(t, one), join(t, two)
+	far.says("a")
+	near.says("b")
+	listener.hears("msg "+far.name+" a", "msg "+near.name+" b")
+	if a, b := listener.wires[0], listener.wires[1]; cap(a) == len(a) || &a[:len(a)+1][len(a)] != &b[0] {
+		t.Error("the blocks are apart")
+	}
+}

@@ -96,6 +96,7 @@ type ear struct {
 
 	mu    sync.Mutex
 	heard []string
+	wires [][]byte // of the blocks
 	more  chan struct{}
 	lost  bool
 }
@@ -132,6 +133,7 @@ func (e *ear) leave() {
 func (e *ear) Deliver(b *hub.Block) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.wires = append(e.wires, b.Wire())
 	for _, l := range b.Lines() {
 		e.heard = append(e.heard, strings.TrimSuffix(string(l.Bytes), "\n"))
 	}

@@ -165,6 +165,7 @@ func (l *link) deliver(e Entry) (backlog int) {
 		r.history.Record(at, e.Value, b.Len())
 		b.Place(at)
 		if own != nil || !strings.HasPrefix(e.ID, r.ownPrefix()) { // else our members have it already
+			b.MoveTo(&r.spool)
 			n = r.hub.Publish(from, b)
 		}
 	}

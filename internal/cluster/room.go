@@ -46,6 +46,7 @@ type Room struct {
 	pending map[string]*pendingBlock // our own blocks on their way through the log, by ID
 	count   uint64                   // of our own blocks so far
 	latest  time.Time                // of the entries delivered
+	spool   hub.Spool                // their lines
 
 	publishing int                           // bytes in pending
 	queue      []*pendingBlock               // our own blocks that wait for room in pending, oldest first

@@ -18,6 +18,7 @@ type Block struct {
 	n     int         // lines in wire
 	first proto.Stamp // of the first line; the others have the IDs after it
 	alone bool        // one member gets it
+	spool *Spool      // for the lines with stamps, once it is published
 
 	// Made on first use, in the goroutine that owns the hub.
 	lines   []Line
@@ -41,6 +42,9 @@ func (b *Block) Wire() []byte { return b.wire }
 // Detach copies the lines of a block that nobody has received yet. Then a block that waits
 // does not hold the lines of others in the same array.
 func (b *Block) Detach() { b.wire = bytes.Clone(b.wire) }
+
+// MoveTo copies the lines of a block that nobody has received yet into a spool.
+func (b *Block) MoveTo(s *Spool) { b.wire = s.Store(b.wire) }
 
 // Len returns the number of lines.
 func (b *Block) Len() int { return b.n }
@@ -85,6 +89,9 @@ func (b *Block) Stamped() []byte {
 		for line := range bytes.Lines(b.wire) {
 			b.stamped = append(proto.AppendStamp(b.stamped, b.Stamp(i)), line...)
 			i++
+		}
+		if b.spool != nil {
+			b.stamped = b.spool.Store(b.stamped)
 		}
 	}
 	return b.stamped

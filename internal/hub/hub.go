@@ -47,6 +47,7 @@ type Hub struct {
 	given   int                // the number in the name given last (P-20)
 	joined  int                // the number of members that have ever joined
 	users   []byte             // the answer to users; nil when out of date
+	stamped Spool              // public messages with their stamps
 
 	publishing bool // members must not move
 	left       bool // a member has left meanwhile
@@ -124,7 +125,7 @@ func (h *Hub) Rename(m *Member, name string) error {
 // position must be set. A nil from is a member of another server. All members get all
 // blocks in one order (P-81).
 func (h *Hub) Publish(from *Member, b *Block) (n int) {
-	h.publishing = true
+	h.publishing, b.spool = true, &h.stamped
 	for _, m := range h.members {
 		if m != from && !m.gone {
 			m.to.Deliver(b)

@@ -222,3 +222,22 @@ func BenchmarkUsers(b *testing.B) {
 		h.Users()
 	}
 }
+
+// follows reports whether b lies directly behind a in memory.
+func follows(a, b []byte) bool { return cap(a) > len(a) && &a[:len(a)+1][len(a)] == &b[0] }
+
+// Rules: P-74
+func TestSpool(t *testing.T) {
+	var s hub.Spool
+	if !follows(s.Store([]byte("one\n")), s.Store([]byte("two\n"))) {
+		t.Error("two short messages are apart")
+	}
+	for range 1000 {
+		if b := s.Store(make([]byte, 1000)); cap(b) > hub.SpoolSize {
+			t.Fatalf("an array has %d bytes", cap(b))
+		}
+	}
+	if b := new(hub.Spool).Store(make([]byte, hub.SpoolSize/2+1)); cap(b) > len(b)*5/4 {
+		t.Errorf("%d bytes hold %d", len(b), cap(b))
+	}
+}

@@ -182,7 +182,12 @@ func (s *Session) msg(now time.Time, c proto.Command) Answer {
 	l := s.limits
 	before := len(l.gathered)
 	l.gathered = proto.AppendPublic(l.gathered, s.name, c.Text)
-	s.spoken += len(l.gathered) - before + stampSize
+	size := len(l.gathered) - before + stampSize
+	if s.spoken += size; s.spoken%hub.SpoolSize < size {
+		// Through a spool, each short message that waits for the peer could hold an array of messages
+		// that it has sent itself, which count nowhere (P-74).
+		s.out.hearNoMore(false)
+	}
 	l.messages++
 	if len(l.gathered) > maxGathered || l.messages == hub.MaxLines {
 		s.publish(now)
@@ -197,15 +202,7 @@ func (s *Session) publish(now time.Time) (done bool) {
 	if l.messages == 0 {
 		return true
 	}
-	var wire []byte
-	if s.wrote.IsZero() {
-		wire = l.store(l.gathered)
-	} else {
-		// The peer is behind. Through a shared array, each short message that waits for it could hold
-		// 64 KiB that it has sent itself, which count nowhere (P-74).
-		wire = bytes.Clone(l.gathered)
-	}
-	block := hub.NewBlock(wire, l.messages)
+	block := hub.NewBlock(l.spool.Store(l.gathered), l.messages)
 	l.gathered, l.messages = l.gathered[:0], 0
 	return s.ask(now, Ask{Kind: Publish, Block: block, Stamped: s.stamped})
 }

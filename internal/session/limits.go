@@ -1,8 +1,9 @@
 package session
 
 import (
-	"bytes"
 	"time"
+
+	"parley/internal/hub"
 )
 
 // Limits are the limits of one connection.
@@ -21,8 +22,8 @@ type Limits struct {
 
 // scratch is memory that all sessions use in turn, so that an idle session needs none.
 type scratch struct {
-	spare [][]byte // for answers
-	log   []byte   // the latest messages, in one array
+	spare [][]byte  // for answers
+	spool hub.Spool // public messages
 
 	// Public messages gathered by the present session, which publishes them before it
 	// returns to its driver.
@@ -43,24 +44,6 @@ func (s *scratch) borrow() []byte {
 		return b
 	}
 	return make([]byte, 0, 512)
-}
-
-// logSize is the size of one array of messages, in bytes.
-const logSize = 64 << 10
-
-// store copies messages into the present array, behind the earlier ones, if there is
-// room. Outboxes can then hold messages of many senders as one entry (see
-// [outbox.push]). Long ones do not replace an array, because its unused rest counts nowhere (P-74).
-func (s *scratch) store(gathered []byte) []byte {
-	if len(gathered) > cap(s.log)-len(s.log) {
-		if len(gathered) > logSize/8 {
-			return bytes.Clone(gathered)
-		}
-		s.log = make([]byte, 0, logSize)
-	}
-	start := len(s.log)
-	s.log = append(s.log, gathered...)
-	return s.log[start:]
 }
 
 func (s *scratch) giveBack(b []byte) {

@@ -386,8 +386,8 @@ func TestOutboxDoesNotHoldOwnMessages(t *testing.T) {
 	memory := r.limitMemory(1 << 30)
 	deaf, talker := r.join(), r.join()
 	before := heap()
-	for range 1000 {
-		deaf.send("msg " + strings.Repeat("x", 16_000) + "\n")
+	for range 2000 {
+		deaf.send("msg " + strings.Repeat("x", 8000) + "\n")
 		deaf.Wrote(r.now, 0)
 		talker.send("msg hi\n")
 		talker.heard()
@@ -410,5 +410,25 @@ func TestImpossibleRecipientDoesNotWait(t *testing.T) {
 	p.send("privmsg " + strings.Repeat("n", 16_000) + " hi\n")
 	if p.take(1000); p.got != proto.LoginOK+proto.MsgNoRecipient {
 		t.Errorf("got %q", p.got)
+	}
+}
+
+// A burst of short messages costs a member one entry, whoever has sent them and in whichever form it
+// gets them. With an entry for each, a few KB would make the limit disconnect thousands.
+//
+// Rules: P-74
+func TestABurstIsOneEntry(t *testing.T) {
+	r := newRoom(t)
+	r.opts.SpamRate = 0
+	plain, stamped, behind := r.join(), r.join(), r.join()
+	stamped.expect("stamp\n", "modeok")
+	for range 100 {
+		behind.send("msg hi\n")
+		behind.Wrote(r.now, 0)
+	}
+	for _, p := range []*peer{plain, stamped} {
+		if n := len(p.Output(make([][]byte, 0, 100))); n != 1 {
+			t.Errorf("%d entries", n)
+		}
 	}
 }

@@ -118,7 +118,7 @@ func (o *outbox) lengthen(e entry) bool {
 	return true
 }
 
-// hearNoMore is for a peer that gets no newer messages. Other outboxes drop what this
+// hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
 // nobody else uses, so they are copied. Only a peer that leaves can have too many for that.
 func (o *outbox) hearNoMore(leaves bool) {

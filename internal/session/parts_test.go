@@ -146,16 +146,6 @@ func TestNothingOldIsHeld(t *testing.T) {
 	if m.held != 0 || len(m.shared) != 0 {
 		t.Errorf("%d bytes and %d answers are held", m.held, len(m.shared))
 	}
-	var s scratch
-	for range 1000 {
-		s.store(make([]byte, 1000))
-	}
-	if cap(s.log) > logSize {
-		t.Errorf("the array of the latest messages has %d bytes", cap(s.log))
-	}
-	if b := new(scratch).store(make([]byte, logSize/2+1)); cap(b) > len(b)*5/4 {
-		t.Errorf("%d bytes hold %d", len(b), cap(b))
-	}
 }
 
 // Messages of one read share an entry. So a connection that may send a million a second
@@ -249,7 +239,7 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 		"a place":       {place: new(promise)},
 	} {
 		var o outbox
-		message := new(scratch).store([]byte("msg bob a\n"))
+		message := new(hub.Spool).Store([]byte("msg bob a\n"))
 		o.push(before, nil)
 		held := o.held
 		o.push(entry{bytes: message, kind: foreign}, nil)
