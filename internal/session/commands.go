@@ -184,8 +184,8 @@ func (s *Session) msg(now time.Time, c proto.Command) Answer {
 	l.gathered = proto.AppendPublic(l.gathered, s.name, c.Text)
 	size := len(l.gathered) - before + stampSize
 	if s.spoken += size; s.spoken%hub.SpoolSize < size {
-		// Through a spool, each short message that waits for the peer could hold an array of messages
-		// that it has sent itself, which count nowhere (P-74).
+		// Each short message that waits for the peer could hold an array full of the peer's own
+		// messages. Those count nowhere (P-74).
 		s.out.hearNoMore(false)
 	}
 	l.messages++

@@ -413,8 +413,8 @@ func TestImpossibleRecipientDoesNotWait(t *testing.T) {
 	}
 }
 
-// A burst of short messages costs a member one entry, whoever has sent them and in whichever form it
-// gets them. With an entry for each, a few KB would make the limit disconnect thousands.
+// A burst of short messages costs a member one entry, also with stamps, or if the sender is behind.
+// With an entry for each, a few KB would make the limit disconnect thousands.
 //
 // Rules: P-74
 func TestABurstIsOneEntry(t *testing.T) {
