@@ -2,7 +2,9 @@ package server
 
 import (
 	"crypto/tls"
+	"log/slog"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"parley/internal/loop"
@@ -80,5 +82,19 @@ func TestTailsLeaveRoomForClosing(t *testing.T) {
 	}
 	if next := g.enter(netip.Addr{}, false); !next.part() {
 		t.Error("the next connection cannot close in order")
+	}
+}
+
+// An operator who asks for more connections than the memory allows learns both bounds.
+//
+// Rules: P-74
+func TestMemoryLimitWarnsOfFewerConnections(t *testing.T) {
+	for maxConns, want := range map[int]bool{2048: false, 2049: true} {
+		var log strings.Builder
+		s := &Server{gate: newGate(maxConns, Admission{}), log: slog.New(slog.NewTextHandler(&log, nil))}
+		s.shareMemory(32<<20, maxConns)
+		if strings.Contains(log.String(), "allowed=2048 over_tls_or_websocket=256") != want {
+			t.Errorf("%d connections: %q", maxConns, log.String())
+		}
 	}
 }

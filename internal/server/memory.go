@@ -45,7 +45,8 @@ func (s *Server) shareMemory(limit, maxConns int) {
 	s.gate.maxOpen, s.gate.maxGuests = limit/2/waiterSize, limit/4/guestSize
 	s.maxVisits = min(s.maxVisits, limit/16/guestSize)
 	if maxConns > s.gate.maxOpen {
-		s.log.Warn("the memory limit bounds the connections: raise it (--memory-limit)", "max_conns", maxConns, "allowed", s.gate.maxOpen)
+		s.log.Warn("the memory limit bounds the connections: raise it (--memory-limit)",
+			"max_conns", maxConns, "allowed", s.gate.maxOpen, "over_tls_or_websocket", s.gate.maxGuests)
 	}
 }
 
