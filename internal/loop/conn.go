@@ -52,6 +52,7 @@ type Conn struct {
 	deaf     bool // the peer has said that it reads no more
 	queued   bool // in loop.ready
 	dirty    bool // in loop.dirty
+	urgent   bool // in loop.private.recipients
 	ended    bool // EOF is sent
 	closed   bool
 	cut      bool // the observer has seen only the beginning of the last line
@@ -68,18 +69,6 @@ func (c *Conn) Touch() {
 	if !c.dirty {
 		c.dirty = true
 		c.loop.dirty = append(c.loop.dirty, c)
-	}
-}
-
-// Urge is Touch for a private message, which is written in this round. So it need not count towards a
-// sweep, which would make others wait for a write to everybody. Only the loop's goroutine may call it.
-func (c *Conn) Urge() {
-	l := c.loop
-	c.Touch()
-	l.spoke = append(l.spoke, c)
-	if c.peer.Queued() > sweepSize {
-		l.urged = true
-		l.watch(c)
 	}
 }
 

@@ -122,9 +122,7 @@ func (g *guest) wrote(out []byte, err error) {
 		g.conn.sent([][]byte{out}, len(out))
 		peer.Wrote(now, len(out))
 	}
-	if g.conn.Touch(); g.loop.urged { // all reading waits for such writes, so they do not wait for the sweep
-		g.loop.spoke = append(g.loop.spoke, &g.conn)
-	}
+	g.conn.Touch()
 }
 
 // charge adds new messages to what the writer owes. They count twice, so that it also catches up
@@ -134,6 +132,15 @@ func (g *guest) charge() (owed int) {
 	g.owed = min(max(g.owed, 0)+2*(peer.Delivered()-g.charged), peer.Queued())
 	g.charged = peer.Delivered()
 	return g.owed
+}
+
+// lags reports whether the writer owes much output, although the socket has room.
+func (g *guest) lags() bool {
+	if (g.writing || g.conn.dirty) && g.charge() > sweepSize && hasRoom(g.nc) {
+		return true
+	}
+	g.owed = min(g.owed, sweepSize) // or a client could save up for a long pause
+	return false
 }
 
 func (g *guest) busy() bool { return g.writing }

@@ -92,3 +92,27 @@ func TestALongAnswerToAGuest(t *testing.T) {
 		talker.expect("", "cmderr command not supported")
 	}
 }
+
+// Much waits for a client that does not read, and gets private messages. Their sender does not wait
+// for a guest that lags for other reasons.
+//
+// Rules: P-71
+func TestAWhisperWaitsForNoOtherGuest(t *testing.T) {
+	h := open(t, "polled")
+	talker, writes := h.dial(t), make(chan struct{})
+	defer close(writes)
+	talker.expect("login a\n", "loginok")
+	h.dial(t)
+	var stuck *member
+	h.loop.Do(func() { stuck = h.last })
+	guest := h.late(t, func() { <-writes })
+	line := "msg a " + strings.Repeat("x", 16_000) + "\n"
+	h.loop.Do(func() {
+		stuck.Reply(strings.Repeat(line, 500))
+		stuck.Proceed(h.loop.Now())
+		guest.Deliver(hub.NewBlock([]byte(strings.Repeat(line, 6)), 6))
+	})
+	for range 5 {
+		talker.expect("privmsg Anonymous2 hi\n", "msgok 1")
+	}
+}

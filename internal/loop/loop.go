@@ -101,14 +101,14 @@ type Loop struct {
 	check  time.Time // when to search for vanished peers
 	timers timers
 	ready  []*Conn // may have input
-	spoke  []*Conn // were read from in this round, or got a private message
+	spoke  []*Conn // were read from in this round
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
 	heard  int     // bytes of the public messages that took effect in this sweep
-	urged  bool    // much waits for the recipient of a private message
 	// brought is the size of the messages that did not come from a connection in this sweep, by
 	// their recipient.
 	brought map[string]int
+	private private
 	dirty   []*Conn             // have output or a new state since the sweep began
 	sweep   []*Conn             // were dirty when the sweep began
 	swept   int                 // how many of sweep are done
@@ -197,6 +197,7 @@ func (l *Loop) Run() {
 		writes := l.readAll()
 		l.giveTurns()
 		l.answer()
+		writes += l.writePrivate() // before write, which must see the end of a lag before the next begins
 		l.write(sweepStep + writes)
 		l.expire()
 		if !l.now.Before(l.check) {
@@ -217,10 +218,13 @@ func (l *Loop) end() {
 // expired.
 func (l *Loop) wait() {
 	if len(l.dirty) > 0 || l.swept < len(l.sweep) || len(l.long) > 0 {
+		if l.private.lags {
+			runtime.Gosched() // all reading waits for a writer, which may have no other processor
+		}
 		return
 	}
 	if len(l.ready) > 0 {
-		if l.pauses() && l.lags() {
+		if l.private.lags || l.heard >= sweepSize && l.lags() {
 			runtime.Gosched() // a listener that waits for its turn ends each wait at once
 			l.poller.wait(l.now.Add(lagCheck))
 		}
@@ -252,9 +256,9 @@ func (l *Loop) readAll() (writes int) {
 	l.ready, l.input = nil, 0
 	most := max(readSize/max(len(ready), 1), minRead)
 	answers, heard := 0, l.heard
-	l.urged = l.urged && l.lags()
+	l.private.full = l.private.lags
 	for i, c := range ready {
-		if l.pauses() || l.input >= readSize || answers >= roundSize {
+		if l.heard >= sweepSize || l.private.full || l.input >= readSize || answers >= roundSize {
 			l.ready = append(ready[i:], l.ready...)
 			break
 		}
@@ -274,9 +278,6 @@ func (l *Loop) readAll() (writes int) {
 	}
 	return writes + max(l.input-(l.heard-heard), 0)/bytesPerWrite
 }
-
-// pauses reports whether messages must be written before the loop reads more.
-func (l *Loop) pauses() bool { return l.heard >= sweepSize || l.urged }
 
 // giveTurns gives the next long answers.
 func (l *Loop) giveTurns() {
@@ -307,7 +308,9 @@ func (l *Loop) write(n int) {
 		clear(l.sweep)
 		l.sweep, l.dirty = l.dirty, l.sweep[:0]
 		for _, c := range l.sweep {
-			l.watch(c)
+			if g, ok := c.link.(*guest); ok && !c.closed && g.charge() > sweepSize {
+				l.behind[g] = struct{}{}
+			}
 		}
 		if l.swept = 0; !l.lags() {
 			l.heard = 0
@@ -323,22 +326,14 @@ func (l *Loop) write(n int) {
 	}
 }
 
-// watch notes c for lags, if it is a guest whose writer owes much output.
-func (l *Loop) watch(c *Conn) {
-	if g, ok := c.link.(*guest); ok && !c.closed && g.charge() > sweepSize {
-		l.behind[g] = struct{}{}
-	}
-}
-
-// lags reports whether a guest's writer owes much output, although its socket has room. The
-// loop then takes no more than one sweep of input. Otherwise it would outrun its own goroutines,
-// and make slow readers of fast ones (P-71b). It never waits for a full socket.
+// lags reports whether a guest lags. The loop then takes no more than one sweep of input.
+// Otherwise it would outrun its own goroutines, and make slow readers of fast ones (P-71b). It
+// never waits for a full socket.
 func (l *Loop) lags() bool {
 	for g := range l.behind {
-		if (g.writing || g.conn.dirty) && g.charge() > sweepSize && hasRoom(g.nc) {
+		if g.lags() {
 			return true
 		}
-		g.owed = min(g.owed, sweepSize) // or a client could save up for a long pause
 		delete(l.behind, g)
 	}
 	return false
