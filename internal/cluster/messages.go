@@ -115,6 +115,7 @@ func (r *Room) publishLocally(b *pendingBlock) {
 	r.Stats.Local.Add(1)
 	r.history.Lose()
 	b.Place(r.history.Time())
+	b.MoveTo(&r.spool)
 	b.reply(r.hub.Publish(b.from, b.Block))
 }
 
