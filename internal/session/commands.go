@@ -186,7 +186,7 @@ func (s *Session) msg(now time.Time, c proto.Command) Answer {
 	if s.spoken += size; s.spoken%hub.SpoolSize < size {
 		// Each short message that waits for the peer could hold an array full of the peer's own
 		// messages. Those count nowhere (P-74).
-		s.out.hearNoMore(false)
+		s.out.hearNoMore(false, s.limits.Memory)
 	}
 	l.messages++
 	if len(l.gathered) > maxGathered || l.messages == hub.MaxLines {
@@ -306,7 +306,7 @@ func (s *Session) joke(time.Time, proto.Command) Answer {
 // sync and async switch the mode at exactly this point of the stream (P-42).
 func (s *Session) sync(time.Time, proto.Command) Answer {
 	s.inSync = true
-	s.out.hearNoMore(false)
+	s.out.hearNoMore(false, s.limits.Memory)
 	return say(proto.ModeOK)
 }
 

@@ -442,7 +442,7 @@ func (l *Life) leave() {
 	if !l.leaving {
 		l.leaving = true
 		if !l.stopping { // after a stop, nobody gets newer messages
-			l.out.hearNoMore(true)
+			l.out.hearNoMore(true, l.limits.Memory)
 		}
 		l.left = l.locked || l.handler.Depart()
 	}

@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 
+	"parley/internal/hub"
 	"parley/proto"
 )
 
@@ -121,7 +122,7 @@ func (o *outbox) lengthen(e entry) bool {
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
 // nobody else uses, so they are copied. Only a peer that leaves can have too many for that.
-func (o *outbox) hearNoMore(leaves bool) {
+func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	if !o.heard {
 		return // a client can repeat sync thousands of times in one read
 	}
@@ -131,11 +132,15 @@ func (o *outbox) hearNoMore(leaves bool) {
 		if !e.public {
 			continue
 		}
-		if !leaves || o.waiting <= backlog {
+		size := len(e.bytes)
+		switch {
+		case m.overrun(): // thousands can come here in one round, so the whole array counts instead
+			size = max(size, hub.SpoolSize)
+		case !leaves || o.waiting <= backlog:
 			e.bytes = bytes.Clone(e.bytes)
 		}
-		o.held += len(e.bytes) - int(e.own)
-		e.own, e.public = int32(len(e.bytes)), false
+		o.held += size - int(e.own)
+		e.own, e.public = int32(size), false
 	}
 }
 
