@@ -91,3 +91,6 @@ func (l *Log) MayPassMerge() bool { return l.mayPassMerge() }
 
 // MaxUnmerged is how many bytes may pass a merge.
 const MaxUnmerged = maxUnmerged
+
+// AwaitPause is the rest after a cancelled step of a merge.
+func (l *Log) AwaitPause(most time.Duration) { l.awaitPause(most) }

@@ -13,6 +13,8 @@ const (
 	// maxUnmerged is how many bytes of messages may pass a merge. Without a limit, parts of the
 	// index would pile up until SQLite merges all of them within a commit.
 	maxUnmerged = 1 << 20
+	// cancelledRest limits the rest after a cancelled step, in multiples of the time that it has run.
+	cancelledRest = 100
 )
 
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
@@ -21,14 +23,40 @@ func (l *Log) tendIndex() {
 	_ = l.file.setIndex(l.life, "automerge", 0)
 	_ = l.file.setIndex(l.life, "crisismerge", 256)
 	l.tend(func(bool) {
-		err := l.file.gently(l.life, l.mergeOrGiveWay)
+		var began time.Time
+		err := l.file.gently(l.life, func(tx *sql.Tx) (bool, error) {
+			began = time.Now()
+			return l.mergeOrGiveWay(tx)
+		})
 		l.noteDamage(err)
-		if err == nil {
+		switch {
+		case errors.Is(err, context.Canceled):
+			l.awaitPause(cancelledRest * time.Since(began))
+		case err == nil:
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.unmerged = 0
 		}
 	})
+}
+
+// awaitPause waits until the chat pauses or a merge can wait no longer, at most for a time. A
+// cancelled step may have written many megabytes, and the next sender waits until they are on disk.
+func (l *Log) awaitPause(most time.Duration) {
+	for seen, end := int64(-1), time.Now().Add(most); time.Now().Before(end); {
+		l.mu.Lock()
+		unmerged := l.unmerged
+		l.mu.Unlock()
+		if unmerged == seen || unmerged > maxUnmerged {
+			return
+		}
+		seen = unmerged
+		select {
+		case <-time.After(tendEvery):
+		case <-l.life.Done():
+			return
+		}
+	}
 }
 
 // mergeOrGiveWay is merge, but it cancels a long step when messages wait for the file. So such a

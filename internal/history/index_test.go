@@ -3,7 +3,10 @@ package history_test
 import (
 	"database/sql"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/history"
 )
@@ -59,4 +62,35 @@ func TestAFloodWaitsForMerges(t *testing.T) {
 		t.Error("a merge gives way to a flood")
 	}
 	await(t, "merges give way again", func() bool { return passes("two") })
+}
+
+// Each cancelled step has written to the disk, so the next one waits for a silent second.
+func TestMergesRestWhileTheChatIsBusy(t *testing.T) {
+	for name, c := range map[string]struct {
+		text     string
+		messages int // two each second
+		want     time.Duration
+	}{
+		"a pause":  {"hi", 6, 4 * time.Second},
+		"no pause": {"hi", 30, 10 * time.Second},
+		"a flood":  {strings.Repeat(".", history.MaxUnmerged), 1, time.Second},
+	} {
+		file := stored(t, "first")
+		synctest.Test(t, func(t *testing.T) {
+			m := open(t, history.Options{File: file}.WithRetry(time.Second))
+			defer lockFile(t, file)() // so that no merge ends
+			var talk sync.WaitGroup
+			defer talk.Wait()
+			talk.Go(func() {
+				for range c.messages {
+					time.Sleep(450 * time.Millisecond) //nolint:forbidigo // in a bubble
+					m.say(c.text)
+				}
+			})
+			began := time.Now()
+			if m.h.AwaitPause(10 * time.Second); time.Since(began) != c.want {
+				t.Errorf("%s: it has rested for %v, want %v", name, time.Since(began), c.want)
+			}
+		})
+	}
 }
