@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"parley/internal/hub"
 )
 
 // Do runs something as the loop.
@@ -161,3 +163,6 @@ func (p *pace) Pause(now time.Time, newest Entry, fetched, bytes int) time.Durat
 
 // AnswerTime is how long the sender of a private message waits.
 const AnswerTime = answerTime
+
+// Enter makes to a member at once. Only the loop may call it.
+func (r *Room) Enter(to hub.Recipient, name string) { r.hub.Enter(to, name) }

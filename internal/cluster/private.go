@@ -72,7 +72,23 @@ func (r *Room) Whisper(from *hub.Member, name string, b *hub.Block, reply func(e
 				end(hub.ErrNoRecipient)
 				return
 			}
-			r.whisper(name, own.Block, false, end)
+			r.whisperInTurn(name, own.Block, end)
+		})
+	})
+}
+
+// whisperInTurn is whisper for a message that may have waited. If its recipient has come to this
+// node meanwhile, all such messages would follow at once, and make it a slow reader (P-71b).
+func (r *Room) whisperInTurn(name string, b *hub.Block, reply func(error)) {
+	l := r.live()
+	if l == nil || !r.hub.Has(name) {
+		r.whisper(name, b, false, reply)
+		return
+	}
+	l.running.Go(func() {
+		r.opts.DoInTurn(name, func() (size int) {
+			r.whisper(name, b, false, reply)
+			return len(b.Wire())
 		})
 	})
 }

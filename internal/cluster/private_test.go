@@ -144,3 +144,40 @@ func TestPrivateMessageExpires(t *testing.T) {
 		t.Errorf("it was delivered: %v", err)
 	}
 }
+
+// Messages that have waited for a name take turns when it comes to this node. All at once would
+// disconnect its owner.
+//
+// Rules: P-71
+func TestWaitingPrivateMessagesTakeTurns(t *testing.T) {
+	const messages = 20
+	loop, turns := newLoop(), 0
+	r := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{Do: loop, DoInTurn: func(to string, f func() int) {
+		loop(func() {
+			if f(); to == "bob" {
+				turns++
+			}
+		})
+	}})
+	var senders []*ear
+	for range messages {
+		senders = append(senders, join(t, r))
+	}
+	line, replies := []byte("privmsg amy "+strings.Repeat("x", 16_000)+"\n"), make(chan error, messages)
+	r.Do(func() {
+		for _, sender := range senders {
+			r.Whisper(sender.in, "bob", hub.NewBlock(line, 1), func(err error) { replies <- err })
+		}
+		r.Enter(&ear{more: make(chan struct{}, 1)}, "bob")
+	})
+	for range messages {
+		if err := <-replies; err != nil {
+			t.Error(err)
+		}
+	}
+	r.Do(func() {
+		if turns < messages/2 {
+			t.Errorf("only %d of %d messages have waited for a turn", turns, messages)
+		}
+	})
+}
