@@ -107,6 +107,8 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"counts-for-ever", "spam-steady-talk", conform.DialectCourse, "msgerr spam"},
 		{"blocks-commands", "spam-commands-during-block", conform.DialectParley, `the usual answer to "help\n"`},
 		{"login-lifts", "spam-login-lifts-nothing", conform.DialectParley, `msgok`},
+		{"login-resets-the-count", "spam-login-lifts-nothing", conform.DialectParley, `it was "msgok`},
+		{"blocks-once", "spam-block-ends", conform.DialectParley, `it was "msgok`},
 		{"counts-lines", "spam-counts-messages", conform.DialectParley, `msgerr spam`},
 		{"inbox-by-name", "inbox-belongs-to-connection", conform.DialectParley, "the inbox belongs to the name"},
 		{"inbox-of-ten", "inbox-many", conform.DialectParley, "as message 1 in alice's inbox"},

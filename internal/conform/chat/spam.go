@@ -68,8 +68,8 @@ var spam = []*conform.Check{
 	},
 	{
 		ID: "spam-login-lifts-nothing", Rule: proto.P60, Step: conform.ExtraStep,
-		Title:      "A login does not end the block",
-		Hint:       "The block belongs to the connection, not to the name.",
+		Title:      "A login neither ends the block nor resets the count",
+		Hint:       "The count and the block belong to the connection, not to the name.",
 		Strict:     true,
 		Needs:      []string{"spam-eleventh-refused"},
 		TestServer: spamLoginLiftsNothing,
@@ -248,8 +248,23 @@ func spamBlockEnds(t *conform.ServerT) {
 	alice := blocked(t, t.Connect)
 	t.Note("Alice sends nothing for %v, then ten messages at once.", afterBlock(t))
 	t.Pause(afterBlock(t))
+	began := time.Now()
 	for i := range rate {
 		lets(t, alice.Peer, fmt.Sprintf("after the block %d", i+1))
+	}
+	if !t.Course() {
+		t.Note("The eleventh begins another block.")
+		refusesOneMore(t, alice.Peer, began)
+	}
+}
+
+// refusesOneMore fails the check if an eleventh message from p begins no block, or one that is too
+// long. began is a time before the first of the ten. Other checks judge the words of the refusal.
+func refusesOneMore(t *conform.ServerT, p *conform.Peer, began time.Time) {
+	p.Send("msg " + t.Text("one too many"))
+	got := answer(t, p)
+	if msgok.Is(got) && time.Since(began) < time.Second || isRefusal(got, roundedUp(t.SpamBlock())+1, math.MaxInt) {
+		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+refusal(t).Says, "it was %s", conform.Quote(got+"\n"))
 	}
 }
 
@@ -339,6 +354,16 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
 	stillRefused(t, alice, "under another name")
+	t.Note("Bob logs in between his tenth and his eleventh message.")
+	bob := t.Connect("bob")
+	bob.PassOver(isMessage)
+	began := time.Now()
+	for i := range rate {
+		lets(t, bob, fmt.Sprintf("before the login %d", i+1))
+	}
+	bob.Send("login " + bob.Name)
+	bob.ExpectLine("loginok")
+	refusesOneMore(t, bob, began)
 }
 
 func spamCountsMessages(t *conform.ServerT) {

@@ -240,6 +240,8 @@ func (w *wrong) login(g *guest, name string) string {
 		return "loginok"
 	case "login-lifts":
 		g.blockedUntil, g.recent = time.Time{}, nil
+	case "login-resets-the-count":
+		g.recent = nil
 	case "inbox-by-name":
 		g.inbox = append(g.inbox, w.kept[name]...)
 	}
@@ -261,7 +263,7 @@ func (w *wrong) spams(g *guest) bool {
 	if w.flaw != "counts-for-ever" {
 		*recent = slices.DeleteFunc(*recent, func(at time.Time) bool { return now.Sub(at) >= time.Second })
 	}
-	if len(*recent) > 10 {
+	if len(*recent) > 10 && (w.flaw != "blocks-once" || g.blockedUntil.IsZero()) {
 		g.blockedUntil = now.Add(block)
 		if w.flaw != "blocks-everybody" {
 			*recent = nil
