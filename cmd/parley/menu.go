@@ -68,7 +68,7 @@ func runMenu(ctx context.Context, w world, opts menu.Options) error {
 		return err
 	}
 	defer editor.Close()
-	opts.Discard = editor.Discard
+	opts.Discard, opts.Keys = editor.Discard, editor.Keys
 	if err = menu.Run(ctx, editor, editor, opts); ctx.Err() != nil {
 		return exitError{code: exitInterrupted}
 	}

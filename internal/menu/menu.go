@@ -47,6 +47,9 @@ type Options struct {
 	// Without Discard, each line answers a prompt.
 	Discard func()
 
+	// Keys, if not nil, returns how many keys have arrived. It shows a paste that comes key by key.
+	Keys func() int64
+
 	// Dial connects to the server. Default [client.Dial].
 	Dial func(context.Context, string, *client.Options) (*client.Client, error)
 }
@@ -54,6 +57,9 @@ type Options struct {
 func (o Options) orDefaults() Options {
 	o.Address = cmp.Or(o.Address, DefaultAddress)
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
+	if o.Keys == nil {
+		o.Keys = func() int64 { return 0 }
+	}
 	if o.Dial == nil {
 		o.Dial = client.Dial
 	}
@@ -214,7 +220,7 @@ func (m *menu) passOver(ctx context.Context) (lines int) {
 	if m.opts.Discard == nil {
 		return 0
 	}
-	lines = m.keys.burst(ctx)
+	lines = m.keys.burst(ctx, m.opts.Keys)
 	m.opts.Discard()
 	return lines
 }

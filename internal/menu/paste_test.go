@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +16,7 @@ import (
 // previous one. The last part can be discarded if it has no line feed, as in a terminal.
 type typist struct {
 	keys *io.PipeWriter
+	slow atomic.Int64 // keys that have arrived one by one
 
 	mu   sync.Mutex
 	rest string // an unfinished line
@@ -28,8 +30,8 @@ func (p *typist) swap(rest string) (was string) {
 	return was
 }
 
-// stall before a line delays it, as a lost packet does.
-const stall = "…"
+// stall before a line delays it, as a lost packet does. After drip, its keys arrive one by one.
+const stall, drip = "…", "·"
 
 func (p *typist) types(parts ...string) {
 	for _, part := range parts {
@@ -38,6 +40,12 @@ func (p *typist) types(parts ...string) {
 			line, late := strings.CutPrefix(line, stall)
 			if late {
 				time.Sleep(300 * time.Millisecond) //nolint:forbidigo // in a bubble
+			}
+			if line, late = strings.CutPrefix(line, drip); late {
+				for range line {
+					time.Sleep(12 * time.Millisecond) //nolint:forbidigo // in a bubble
+					p.slow.Add(1)
+				}
 			}
 			if !strings.HasSuffix(line, "\n") {
 				p.swap(line)
@@ -60,6 +68,7 @@ func TestPaste(t *testing.T) {
 	}{
 		"message":          {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n9\nthree\n", "8\n"}, "Not sent: several lines"},
 		"slow network":     {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\ntwo\n" + stall + "9\n", "8\n"}, "Your choice: ha"},
+		"key by key":       {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter 9\n", "8\n"}, "Not sent: several lines"},
 		"name":             {hello, []string{"1\n", "3\n", "bob\n9\n"}, "Not sent: several lines"},
 		"choice and text":  {hello + "> msg one\n< msgok 0\n", []string{"1\n", "4\none\n"}, "Sent."},
 		"choice and more":  {hello, []string{"1\n", "4\none\n9\n"}, "Not sent: several lines"},
@@ -81,7 +90,7 @@ func TestPaste(t *testing.T) {
 				person := &typist{keys: keys}
 				go person.types(append(test.typed, "9\n")...)
 				screen := &buffer{}
-				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }}
+				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }, Keys: person.slow.Load}
 				if err := menu.Run(t.Context(), in, screen, opts); err != nil {
 					t.Error(err)
 				}

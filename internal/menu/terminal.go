@@ -67,9 +67,10 @@ const (
 )
 
 // burst discards lines while they arrive faster than a person types. It returns their
-// number.
-func (k *keyboard) burst(ctx context.Context) (lines int) {
-	for gap := burstGap; ; gap = burstStall {
+// number. keys is [Options.Keys].
+func (k *keyboard) burst(ctx context.Context, keys func() int64) (lines int) {
+	for gap := burstGap; ; {
+		before := keys()
 		select {
 		case e := <-k.next():
 			if e.err != nil && !errors.Is(e.err, errTooLong) {
@@ -77,9 +78,10 @@ func (k *keyboard) burst(ctx context.Context) (lines int) {
 				return lines
 			}
 			k.coming = nil
-			lines++
+			lines, gap = lines+1, burstStall
 		case <-time.After(gap):
-			if len(k.coming) == 0 { // on a busy machine, both can be ready
+			pastes := keys()-before > int64(gap/burstGap) // a line is arriving key by key
+			if len(k.coming) == 0 && !pastes {            // on a busy machine, both cases can be ready
 				return lines
 			}
 		case <-ctx.Done():

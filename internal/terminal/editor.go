@@ -5,6 +5,7 @@ import (
 	"math"
 	"os"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/term"
 )
@@ -18,6 +19,7 @@ type Editor struct {
 	*Raw
 	lines  *term.Terminal
 	typed  queue
+	keys   atomic.Int64 // how many have arrived
 	unread strings.Reader
 }
 
@@ -63,6 +65,7 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 		case ctrlZ:
 			e.Suspend()
 		default:
+			e.keys.Add(1)
 			e.typed.keys <- entry{key, err}
 		}
 	}
@@ -78,6 +81,9 @@ func (e *Editor) Read(b []byte) (int, error) {
 
 // Write prints before the unfinished line. It may run during a Read.
 func (e *Editor) Write(b []byte) (int, error) { return e.lines.Write(b) }
+
+// Keys returns how many keys have arrived.
+func (e *Editor) Keys() int64 { return e.keys.Load() }
 
 // Discard erases the unfinished line.
 func (e *Editor) Discard() {
