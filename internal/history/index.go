@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -13,8 +14,9 @@ const (
 	// maxUnmerged is how many bytes of messages may pass a merge. Without a limit, parts of the
 	// index would pile up until SQLite merges all of them within a commit.
 	maxUnmerged = 1 << 20
-	// cancelledRest limits the rest after a cancelled step, in multiples of the time that it has run.
-	cancelledRest = 100
+	// restPerPage limits what cancelled steps write to about 1 MB a second. Steps that write little
+	// need no rest. It would let the parts pile up that an erase adds.
+	restPerPage = 4 * time.Millisecond
 )
 
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
@@ -23,15 +25,15 @@ func (l *Log) tendIndex() {
 	_ = l.file.setIndex(l.life, "automerge", 0)
 	_ = l.file.setIndex(l.life, "crisismerge", 256)
 	l.tend(func(bool) {
-		var began time.Time
-		err := l.file.gently(l.life, func(tx *sql.Tx) (bool, error) {
-			began = time.Now()
-			return l.mergeOrGiveWay(tx)
+		var pages int
+		err := l.file.gently(l.life, func(tx *sql.Tx) (more bool, err error) {
+			pages, err = l.mergeOrGiveWay(tx)
+			return pages >= mergePages, err
 		})
 		l.noteDamage(err)
 		switch {
 		case errors.Is(err, context.Canceled):
-			l.awaitPause(cancelledRest * time.Since(began))
+			l.awaitPause(time.Duration(pages) * restPerPage)
 		case err == nil:
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -43,7 +45,7 @@ func (l *Log) tendIndex() {
 // awaitPause waits until the chat pauses or a merge can wait no longer, at most for a time. A
 // cancelled step may have written many megabytes, and the next sender waits until they are on disk.
 func (l *Log) awaitPause(most time.Duration) {
-	for seen, end := int64(-1), time.Now().Add(most); time.Now().Before(end); {
+	for seen := int64(-1); most >= tendEvery; most -= tendEvery {
 		l.mu.Lock()
 		unmerged := l.unmerged
 		l.mu.Unlock()
@@ -62,7 +64,7 @@ func (l *Log) awaitPause(most time.Duration) {
 // mergeOrGiveWay is merge, but it cancels a long step when messages wait for the file. So such a
 // step succeeds in a pause of the chat. No budget can shorten it, because FTS5 stops only between
 // two words, and does not count erased ones.
-func (l *Log) mergeOrGiveWay(tx *sql.Tx) (more bool, err error) {
+func (l *Log) mergeOrGiveWay(tx *sql.Tx) (pages int, err error) {
 	ctx, cancel := context.WithCancel(l.life)
 	watched := make(chan struct{})
 	defer func() { cancel(); <-watched }()
@@ -97,19 +99,17 @@ func (f *file) setIndex(ctx context.Context, name string, value int) error {
 	})
 }
 
-// merge merges some pages of the index. There are more if it wrote so many: what a server
-// adds meanwhile is less.
-func merge(ctx context.Context, tx *sql.Tx) (more bool, err error) {
+// merge merges a piece of the index, and returns how many pages it wrote, also if ctx ends. There is
+// more to merge if those are mergePages: what a server adds meanwhile is less.
+func merge(ctx context.Context, tx *sql.Tx) (pages int, err error) {
 	var before, after int
 	const changes = "SELECT total_changes()"
 	if err := tx.QueryRow(changes).Scan(&before); err != nil {
-		return false, err
+		return 0, err
 	}
-	if _, err := tx.ExecContext(ctx, "INSERT INTO word (word, rank) VALUES ('merge', ?)", mergePages); err != nil {
-		return false, err
-	}
-	err = tx.QueryRow(changes).Scan(&after)
-	return after-before >= mergePages, err
+	_, err = tx.ExecContext(ctx, "INSERT INTO word (word, rank) VALUES ('merge', ?)", mergePages)
+	err = cmp.Or(err, tx.QueryRow(changes).Scan(&after))
+	return after - before, err
 }
 
 // rewriteIndex merges all of the index, because only that drops the words of erased messages. Then it
@@ -121,7 +121,10 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 	}
 	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
 	if err == nil {
-		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) { return merge(ctx, tx) })
+		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
+			pages, err := merge(ctx, tx)
+			return pages >= mergePages, err
+		})
 	}
 	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
 		return err
