@@ -93,7 +93,7 @@ func TestManySpeakAtOnce(t *testing.T) {
 // Rules: P-71
 func TestMuchFromElsewhere(t *testing.T) {
 	h := open(t, "polled")
-	h.loop.Do(func() { h.opts.OutboxLimit = 240_000 })
+	h.loop.Do(func() { h.opts.OutboxLimit = 360_000 }) // most of it, because a busy kernel takes little
 	for range 100 { // the loop writes to these first
 		h.dial(t)
 	}
@@ -222,7 +222,7 @@ func TestManySendPaddedMessages(t *testing.T) {
 func TestManyWhisperAtOnce(t *testing.T) {
 	const crowd, each = 100, 40
 	h := open(t, "polled")
-	h.loop.Do(func() { h.opts.OutboxLimit = 100_000 })
+	h.loop.Do(func() { h.opts.OutboxLimit = 160_000 }) // most of them, because a busy kernel takes little
 	reader := h.dial(t)
 	reader.expect("login a\n", "loginok")
 	h.askBehind(crowd, strings.Repeat("privmsg a x\n", each), func() {})

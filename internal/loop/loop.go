@@ -190,11 +190,12 @@ func (l *Loop) Run() {
 	defer close(l.done)
 	defer l.end()
 	for !l.stopped {
+		writes := l.yieldToWriters()
 		l.wait()
 		l.now = time.Now()
 		l.poller.report()
 		l.takeMail()
-		writes := l.readAll()
+		writes += l.readAll()
 		l.giveTurns()
 		l.answer()
 		writes += l.writePrivate() // before write, which must see the end of a lag before the next begins
@@ -218,9 +219,6 @@ func (l *Loop) end() {
 // expired.
 func (l *Loop) wait() {
 	if len(l.dirty) > 0 || l.swept < len(l.sweep) || len(l.long) > 0 {
-		if l.private.lags {
-			runtime.Gosched() // all reading waits for a writer, which may have no other processor
-		}
 		return
 	}
 	if len(l.ready) > 0 {

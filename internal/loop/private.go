@@ -1,5 +1,13 @@
 package loop
 
+import (
+	"runtime"
+	"time"
+)
+
+// writeTime is an estimate of how long one write takes.
+const writeTime = 10 * time.Microsecond
+
 // private has the recipients of private messages. These are written in their own round, and do not
 // count towards a sweep. Otherwise a few long ones would make all readers wait for a write to everybody.
 type private struct {
@@ -36,4 +44,15 @@ func (l *Loop) writePrivate() (done int) {
 	p.recipients = p.recipients[:len(p.recipients)-done]
 	p.lags = len(p.recipients) > 0
 	return done
+}
+
+// yieldToWriters lets the writers of recipients run if all reading waits for them, because they may
+// have no other processor. Other goroutines can take long, so it returns how many writes make up for it.
+func (l *Loop) yieldToWriters() (writes int) {
+	if !l.private.lags {
+		return 0
+	}
+	began := time.Now()
+	runtime.Gosched()
+	return int(time.Since(began) / writeTime)
 }
