@@ -94,7 +94,7 @@ func TestManySpeakAtOnce(t *testing.T) {
 func TestMuchFromElsewhere(t *testing.T) {
 	h := open(t, "polled")
 	h.loop.Do(func() { h.opts.OutboxLimit = 360_000 }) // most of it, because a busy kernel takes little
-	for range 100 { // the loop writes to these first
+	for range 100 {                                    // the loop writes to these first
 		h.dial(t)
 	}
 	reader := h.dial(t)
