@@ -165,10 +165,15 @@ func (r *run) checkVital(suspect, since string) {
 	if before := r.resultOf(vital.ID); r.harmed != "" || !before.isRight() {
 		return
 	}
-	repeated := r.try(vital, vital.ID+" after "+suspect)
+	// One failure proves nothing: the suspect's clients may still be leaving, and start a data race.
+	for _, stream := range []string{" after ", " again after "} {
+		if r.try(vital, vital.ID+stream+suspect).Status != Failed {
+			return
+		}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if repeated.Status == Failed && r.ctx.Err() == nil {
+	if r.ctx.Err() == nil {
 		r.harmed = fmt.Sprintf("the checks have broken the server: %s passed at first and %s", vital.ID, since)
 	}
 }

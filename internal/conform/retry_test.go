@@ -119,3 +119,28 @@ func TestServerHarmed(t *testing.T) {
 		t.Errorf("harmed: %q", report.Harmed)
 	}
 }
+
+// A data race may fail the vital check once, while the clients of the previous check leave.
+// That must not skip the checks that need it.
+func TestServerStumblesOnce(t *testing.T) {
+	var asked atomic.Int32
+	address := serve(t, func(line string) string {
+		if line == "alone?" && asked.Add(1) != 2 {
+			return "yes\n"
+		}
+		return "cmderr command not supported\n"
+	})
+	vital := asksAlone("vital")
+	vital.Vital = true
+	fails := check("fails", func(t *conform.ServerT) { t.Fail(conform.WrongLine, "one line", "another came") })
+	rests := check("rests", func(*conform.ServerT) {})
+	rests.Needs = []string{"vital"}
+	fails.Phase, rests.Phase = conform.Last, conform.Last
+	report := run(t, address, vital, fails, rests)
+	if asked.Load() < 2 {
+		t.Error("the vital check was not repeated")
+	}
+	if r := report.Results[2]; r.Status != conform.Passed || report.Harmed != "" {
+		t.Errorf("%s: %s; harmed: %q", r.Status, r.Message, report.Harmed)
+	}
+}

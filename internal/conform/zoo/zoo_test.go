@@ -229,19 +229,25 @@ func TestSameFailures(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			failed := make([]string, *seeds)
+			failed, told := make([]string, *seeds), make([][]string, *seeds)
 			t.Run("seeds", func(t *testing.T) {
 				for seed := range failed {
 					t.Run(fmt.Sprint(seed), func(t *testing.T) {
 						t.Parallel()
-						for _, r := range failures(run(t, m, conform.Options{Seed: uint64(seed), SpamBlock: patientBlock})) {
-							failed[seed] += " " + r.Check.ID
+						for _, r := range run(t, m, conform.Options{Seed: uint64(seed), SpamBlock: patientBlock}).Results {
+							if r.Status == conform.Failed {
+								failed[seed] += " " + r.Check.ID
+							}
+							if r.Check.ID == m.Check || r.Status != conform.Passed && !r.Excused {
+								told[seed] = append(told[seed], fmt.Sprintf("seed %d: %s %s: %s", seed, r.Check.ID, r.Status, r.Message))
+							}
 						}
 					})
 				}
 			})
 			if slices.Sort(failed); failed[0] != failed[len(failed)-1] {
 				t.Errorf("not always the same checks fail:\n%s", strings.Join(failed, "\n"))
+				t.Log(strings.Join(slices.Concat(told...), "\n"))
 			}
 		})
 	}
