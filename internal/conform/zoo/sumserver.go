@@ -31,6 +31,10 @@ const (
 // serve answers the requests of one client. An error ends the server.
 func (s sum) serve(conn net.Conn) error {
 	defer hangUp(conn, s.flaws)
+	if tcp, ok := conn.(*net.TCPConn); ok && s.has("sum-write-timeout-of-1-s") {
+		// A busy machine needs 10 s for the sums that fill the usual megabytes, which hides the mistake.
+		_ = tcp.SetWriteBuffer(64 << 10)
+	}
 	s.welcome(conn)
 	for next, first := s.requests(conn), true; ; first = false {
 		request, err := next()
