@@ -102,7 +102,7 @@ func newHistoryErase(w world) *cobra.Command {
 			if err != nil && !wordsLeft {
 				return err
 			}
-			if _, err := fmt.Fprintf(w.out, "Erased %d messages of %s.\n", removed, proto.Visible(user)); err != nil || !wordsLeft {
+			if _, err := fmt.Fprintf(w.out, "Erased %s of %s.\n", count(int(removed), "message"), proto.Visible(user)); err != nil || !wordsLeft {
 				return err
 			}
 			if !force {
