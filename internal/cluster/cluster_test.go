@@ -164,7 +164,10 @@ func TestBlocksShareAnArray(t *testing.T) {
 	far.says("a")
 	near.says("b")
 	listener.hears("msg "+far.name+" a", "msg "+near.name+" b")
-	if a, b := listener.wires[0], listener.wires[1]; cap(a) == len(a) || &a[:len(a)+1][len(a)] != &b[0] {
+	if !adjoin(listener.wires[0], listener.wires[1]) {
 		t.Error("the blocks are apart")
 	}
 }
+
+// adjoin reports whether b follows a in the same array.
+func adjoin(a, b []byte) bool { return cap(a) > len(a) && &a[:len(a)+1][len(a)] == &b[0] }

@@ -116,6 +116,9 @@ func TestPartitionDeliversInTurns(t *testing.T) {
 	if n := jam.turn.Load(); n != int64(len(line)+1) {
 		t.Errorf("the largest turn had %d bytes", n)
 	}
+	if !adjoin(listener.wires[0], listener.wires[1]) {
+		t.Error("the blocks are apart, so each takes an entry of every outbox")
+	}
 }
 
 // Private messages to other nodes wait for their turn too. So a crowd of senders loses none.

@@ -234,34 +234,37 @@ func TestManyWhisperAtOnce(t *testing.T) {
 }
 
 // Many clients send a short command during a fan-out. Each of their reads earns it a write, which the
-// answers do not use up.
+// answers do not use up. So does each write of a private message.
 //
 // Rules: P-71
 func TestCommandsHardlyDelayAFanOut(t *testing.T) {
-	const crowd = 200
-	h := open(t, "polled")
-	var askers []*client
-	for range crowd {
-		askers = append(askers, h.dial(t))
-	}
-	for range crowd {
-		h.dial(t)
-	}
-	waiting := make(chan int)
-	h.loop.Do(func() {
-		for _, p := range askers {
-			p.send("x\n")
+	const crowd = 100
+	for command, others := range map[string]int{"x%d\n": crowd, "privmsg to%d x\n": 3 * crowd / 2} {
+		h := open(t, "polled")
+		var askers []*client
+		for i := range crowd {
+			askers = append(askers, h.dial(t))
+			askers[i].expect(fmt.Sprintf("login to%d\n", i), "loginok")
 		}
-		for _, p := range askers {
-			arrived(t, p)
+		for range others {
+			h.dial(t)
 		}
-		h.loop.Post(func() { // in the round that reads them
-			h.hub.Publish(nil, hub.NewBlock([]byte("msg amy hi\n"), 1))
-			h.loop.Post(func() { waiting <- h.last.Queued() })
+		waiting := make(chan int)
+		h.loop.Do(func() {
+			for i, p := range askers {
+				p.send(fmt.Sprintf(command, (i+1)%crowd))
+			}
+			for _, p := range askers {
+				arrived(t, p)
+			}
+			h.loop.Post(func() { // in the round that reads them
+				h.hub.Publish(nil, hub.NewBlock([]byte("msg amy hi\n"), 1))
+				h.loop.Post(func() { waiting <- h.last.Queued() })
+			})
 		})
-	})
-	if <-waiting > 0 {
-		t.Error("the message still waits after a round with as many answers as other recipients")
+		if <-waiting > 0 {
+			t.Errorf("%q: the message still waits after a round with %d commands and %d other recipients", command, crowd, others)
+		}
 	}
 }
 
