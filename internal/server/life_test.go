@@ -125,6 +125,26 @@ func TestSilentReaderHurtsNobody(t *testing.T) {
 	talker.until("users", func(a string) bool { return !strings.Contains(a, " silent") })
 }
 
+// If nobody takes the messages, as behind an overloaded network, the talker is blocked before
+// anybody is disconnected.
+//
+// Rules: P-71
+func TestCongestionBlocksTheTalker(t *testing.T) {
+	opts := options()
+	opts.SpamRate = 1_000_000
+	_, addrs := start(t, opts)
+	for range 4 {
+		join(t, addrs["chat"])
+	}
+	talker, got := join(t, addrs["chat"]), "msgok 4"
+	for got == "msgok 4" {
+		got = talker.ask("msg " + strings.Repeat("x", 16_000))
+	}
+	if !strings.HasPrefix(got, "msgerr spam") {
+		t.Errorf("the talker got %q", got)
+	}
+}
+
 // With a write timeout of milliseconds, one that reads nothing is cut even
 // when little waits for it.
 //

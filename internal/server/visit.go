@@ -62,6 +62,15 @@ func (m *member) Closing() {
 // Closed implements [loop.Peer].
 func (m *member) Closed() { m.end(m) }
 
+// chatSessions yields the session of each connection of the chat. The loop calls it.
+func (s *Server) chatSessions(yield func(*session.Session) bool) {
+	for p := range s.peers {
+		if m, ok := p.(*member); ok && !yield(&m.Session) {
+			return
+		}
+	}
+}
+
 // adder is a connection of the warm-up service.
 type adder struct {
 	*warmup.Session

@@ -157,7 +157,7 @@ func TestSpamWindowSharesMoments(t *testing.T) {
 	now := time.Now()
 	for range 1000 {
 		for range 1000 {
-			if left, _ := w.take(now); left != 0 {
+			if left, _ := w.take(now, 0); left != 0 {
 				t.Fatal("refused within the rate")
 			}
 		}
@@ -166,7 +166,7 @@ func TestSpamWindowSharesMoments(t *testing.T) {
 	if w.recent.len() != 1000 {
 		t.Errorf("%d entries for 1000 moments", w.recent.len())
 	}
-	if left, began := w.take(now); left != time.Second || !began {
+	if left, began := w.take(now, 0); left != time.Second || !began {
 		t.Error("one more than the rate was not refused")
 	}
 }
@@ -177,7 +177,7 @@ func BenchmarkSpamWindow(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		now = now.Add(150 * time.Millisecond)
-		w.take(now)
+		w.take(now, 0)
 	}
 }
 

@@ -23,6 +23,7 @@ type Options struct {
 	CanSearch  bool          // the history can be searched
 	Jokes      []string      // at least one; printable ASCII, none empty (P-16)
 	Tokens     []string      // if there are any, a peer must present one
+	Congested  func() bool   // calls [Congested] with all sessions; nil is never (P-71d)
 }
 
 // Session is one peer. It begins with [Session.Init]. Then its driver calls its

@@ -14,45 +14,53 @@ type spamWindow struct {
 	// an entry.
 	recent fifo[moment]
 	count  int       // messages in recent
+	bytes  int       // of the public ones among them
 	until  time.Time // the end of the latest block
 }
 
 type moment struct {
-	at       time.Time
-	messages int
+	at              time.Time
+	messages, bytes int
 }
 
-// take counts a message at now and returns 0. If it refuses the message, it returns the
-// time until the end of the block, and whether this message began the block.
-func (w *spamWindow) take(now time.Time) (left time.Duration, began bool) {
+// take counts a message at now and returns 0. size is the length of a public text, else 0. If take
+// refuses it, it returns the time until the end of the block, and whether this message began the block.
+func (w *spamWindow) take(now time.Time, size int) (left time.Duration, began bool) {
 	if left := w.until.Sub(now); left > 0 {
 		return left, false
 	}
 	w.forget(now.Add(-spamPeriod))
-	if w.count >= w.opts.SpamRate {
+	if w.count >= w.opts.SpamRate || w.congests(size) {
 		w.until = now.Add(w.opts.SpamBlock)
 		w.recent.reset()
-		w.count = 0
+		w.count, w.bytes = 0, 0
 		return w.opts.SpamBlock, true
 	}
-	w.add(now)
+	w.add(now, size)
 	return 0, false
 }
 
+// congests reports whether a message exceeds the sender's share during a congestion (P-71d). The
+// question visits all sessions, so it comes only once for each share of bytes.
+func (w *spamWindow) congests(size int) bool {
+	return (w.bytes+size)/share > w.bytes/share && w.opts.Congested != nil && w.opts.Congested()
+}
+
 // add counts a message at now.
-func (w *spamWindow) add(now time.Time) {
-	w.count++
-	if w.recent.len() > 0 && w.recent.newest().at.Equal(now) {
-		w.recent.newest().messages++
-		return
+func (w *spamWindow) add(now time.Time, size int) {
+	if w.recent.len() == 0 || !w.recent.newest().at.Equal(now) {
+		w.recent.push(moment{at: now})
 	}
-	w.recent.push(moment{at: now, messages: 1})
+	m := w.recent.newest()
+	m.messages, m.bytes = m.messages+1, m.bytes+size
+	w.count, w.bytes = w.count+1, w.bytes+size
 }
 
 // forget drops all entries up to old.
 func (w *spamWindow) forget(old time.Time) {
 	for w.recent.len() > 0 && !w.recent.oldest().at.After(old) {
 		w.count -= w.recent.oldest().messages
+		w.bytes -= w.recent.oldest().bytes
 		w.recent.pop()
 	}
 }

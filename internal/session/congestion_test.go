@@ -1,0 +1,86 @@
+package session_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/session"
+)
+
+// congestible returns a room with readers that take nothing unless the test says so. Its sender has
+// just put a little more than a quarter of the limit into their outboxes.
+func congestible(t *testing.T, readers int) (r *room, sender *peer, all []*peer) {
+	r = newRoom(t)
+	r.opts.OutboxLimit = 40_000
+	r.opts.Congested = func() bool { return session.Congested(slices.Values(r.sessions)) }
+	for range readers {
+		all = append(all, r.join())
+	}
+	sender = r.join()
+	sender.send("sync\n")
+	sender.take(100)
+	if got := sender.answerTo(10_000); !strings.HasPrefix(got, "msgok") {
+		t.Fatalf("got %q", got)
+	}
+	r.pass(time.Second)
+	return r, sender, all
+}
+
+// answerTo sends a public text of this size.
+func (p *peer) answerTo(size int) string {
+	p.got = ""
+	p.send("msg " + strings.Repeat("x", size) + "\n")
+	p.take(100)
+	return p.got
+}
+
+const blocked = "msgerr spam, blocked for 10 s\n"
+
+// Rules: P-71
+func TestWhatIsCongestion(t *testing.T) {
+	for name, c := range map[string]struct {
+		slow, others int
+		each         func(other *peer)
+		congested    bool
+	}{
+		"three are slow":       {3, 0, nil, false},
+		"four are slow":        {4, 0, nil, true},
+		"half are slow":        {5, 5, func(p *peer) { p.take(100) }, false},
+		"most are slow":        {5, 4, func(p *peer) { p.take(100) }, true},
+		"the others use sync":  {4, 9, func(p *peer) { p.take(100); p.send("sync\n") }, true},
+		"the others have left": {4, 9, func(p *peer) { p.take(100); p.EOF(p.r.now) }, true},
+		"most slow ones left":  {1, 9, func(p *peer) { p.EOF(p.r.now) }, false},
+	} {
+		_, sender, all := congestible(t, c.slow+c.others)
+		for _, p := range all[c.slow:] {
+			c.each(p)
+		}
+		if got := sender.answerTo(1024); (got == blocked) != c.congested {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
+// In a congestion, people can still talk: each may send up to 1 KiB in a second.
+//
+// Rules: P-71
+func TestShareInCongestion(t *testing.T) {
+	r, sender, _ := congestible(t, 4)
+	for range 2 {
+		r.pass(time.Second)
+		for _, size := range []int{1000, 23} {
+			if got := sender.answerTo(size); got != "msgok 4\n" {
+				t.Fatalf("%d bytes: got %q", size, got)
+			}
+		}
+	}
+	if got := sender.answerTo(1); got != blocked {
+		t.Errorf("the 1,024th byte: got %q", got)
+	}
+	r.pass(10 * time.Second)
+	if got := sender.answerTo(1023); got != "msgok 4\n" {
+		t.Errorf("after the block: got %q", got)
+	}
+}
