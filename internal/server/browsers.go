@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"net/http"
 	"time"
 
 	"parley/internal/loop"
@@ -32,7 +33,11 @@ func (s *Server) browsers(opts Options) *service {
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
 		Downloads: opts.Downloads, PeerTimeout: opts.PeerTimeout,
-	}), answerTimeout, s.ignoreBodies)
+	}), answerTimeout, func(nc net.Conn, state http.ConnState) {
+		if s.ignoreBodies(nc, state); state != http.StateNew { // a browser repeats only a later request
+			svc.unused.track(nc, state)
+		}
+	})
 	svc.trustProxies()
 	return svc
 }

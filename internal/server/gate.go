@@ -43,8 +43,12 @@ func (a Admission) forPage(proxies access.Networks) Admission {
 	return a
 }
 
-// notAllowed is the limit that an address meets if the lists exclude it.
-const notAllowed = "not_allowed"
+// Some of the limits that a connection can meet.
+const (
+	notAllowed = "not_allowed" // the lists exclude its address
+	perAddress = "per_address"
+	total      = "total"
+)
 
 // gate counts connections and limits them (P-72, P-75, P-76).
 type gate struct {
@@ -107,9 +111,9 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	case !g.rules.allows(ip):
 		p.limit = notAllowed
 	case limited && g.rules.MaxConnsPerIP > 0 && g.byIP[source] >= g.rules.MaxConnsPerIP:
-		p.limit = "per_address"
+		p.limit = perAddress
 	case g.max > 0 && g.open >= g.max:
-		p.limit = "total"
+		p.limit = total
 	case g.maxOpen > 0 && g.open >= g.maxOpen, guest && g.maxGuests > 0 && g.guests >= g.maxGuests:
 		p.limit = "memory"
 	case limited && !g.connects.Take(time.Now(), ip, g.rules.ConnectRate):

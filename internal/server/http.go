@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"parley/internal/access"
 	"parley/internal/wire"
 )
 
@@ -91,13 +92,17 @@ func (v *visits) visitor(nc net.Conn, at place) *visitor {
 	return guest
 }
 
-// enter takes a free place, or else that of an unused connection from the same address.
+// enter takes a free place, or else that of an unused connection from the same address. At a
+// full page, any address will do: each browser leaves six open, and a class comes all at once.
 func (v *visits) enter(ip netip.Addr) place {
 	at := v.gate.enter(ip, true)
-	if at.taken {
+	if at.limit != perAddress && at.limit != total {
 		return at
 	}
-	if old := v.svc.unused.pop(ip); old != nil {
+	fits := func(old *visitor) bool {
+		return at.limit == total && !v.svc.private || access.Source(old.ip) == access.Source(ip)
+	}
+	if old := v.svc.unused.pop(fits); old != nil {
 		_ = old.Close()
 		return v.gate.enter(ip, true)
 	}

@@ -46,7 +46,7 @@ type service struct {
 	http      *http.Server       // nil for connections that speak lines
 	visits    *gate              // for HTTP connections
 	downloads *gate              // for downloads through a proxy
-	unused    unused             // empty unless the service is private
+	unused    unused             // HTTP connections that can make room for new ones
 	private   bool               // only for administrators
 
 	listener  *wire.Listener

@@ -3,11 +3,8 @@ package server
 import (
 	"net"
 	"net/http"
-	"net/netip"
 	"slices"
 	"sync"
-
-	"parley/internal/access"
 )
 
 // unused lists the HTTP connections that wait for a request, so that they can make room for new ones.
@@ -28,12 +25,12 @@ func (u *unused) track(nc net.Conn, state http.ConnState) {
 	}
 }
 
-// pop removes the connection from ip that has waited longest, and returns it or nil.
-func (u *unused) pop(ip netip.Addr) *visitor {
+// pop removes the connection that has waited longest of those that fit, and returns it or nil.
+func (u *unused) pop(fits func(*visitor) bool) *visitor {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for i, v := range u.conns {
-		if access.Source(v.ip) == access.Source(ip) {
+		if fits(v) {
 			u.conns = slices.Delete(u.conns, i, i+1)
 			return v
 		}
