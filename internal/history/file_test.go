@@ -318,6 +318,9 @@ func TestOneServerForAllNames(t *testing.T) {
 			t.Errorf("in another process, as %s: %s", name, got)
 		}
 	}
+	if err := os.WriteFile(hard+"-wal", nil, 0o600); err != nil { // as sqlite3 leaves it after a query
+		t.Fatal(err)
+	}
 	if _, err := history.Erase(t.Context(), hard, "alice"); err == nil || !strings.Contains(err.Error(), "by another name") {
 		t.Errorf("erase, as %s: %v", hard, err)
 	}

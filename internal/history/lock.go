@@ -104,11 +104,10 @@ func isHeld(name, part string) bool {
 // checkName returns an error if a server uses a file without the log of changes next to this name,
 // or that log without the file. SQLite would miss changes, or mix those of two files.
 func checkName(name string) error {
-	target, _ := realName(name)
-	switch held := isHeld(name, ""); {
-	case held && !hasLog(target):
+	switch held, logHeld := isHeld(name, ""), isHeld(name, "-wal"); {
+	case held && !logHeld: // even a program that only reads leaves a log next to the other name
 		return errors.New("a server uses this file by another name: use that one")
-	case !held && isHeld(name, "-wal"):
+	case !held && logHeld:
 		return errors.New("it was moved or replaced while a server uses it: stop that server first")
 	}
 	return nil
