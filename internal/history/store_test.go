@@ -487,6 +487,32 @@ func TestWorksAgainInSilence(t *testing.T) {
 	})
 }
 
+// A file that takes a small change but no message, as on a full disk, does not work again.
+func TestFailsUntilAMessageFits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file})
+		other, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(5000)")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer other.Close()
+		for _, change := range []string{"CREATE TRIGGER refuse BEFORE INSERT ON message BEGIN SELECT raise(FAIL, 'full'); END", "DROP TRIGGER refuse"} {
+			if _, err := other.Exec(change); err != nil {
+				t.Fatal(err)
+			}
+			full := strings.HasPrefix(change, "CREATE")
+			if full && m.say("lost").Stored() {
+				t.Fatal("stored on a full disk")
+			}
+			<-time.After(5 * time.Second)
+			if err := m.h.Disk().Err; (err != nil) != full {
+				t.Errorf("after %s: the state is %v", change, err)
+			}
+		}
+	})
+}
+
 // lines is a log whose lines a test can wait for.
 type lines chan string
 

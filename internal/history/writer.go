@@ -109,11 +109,27 @@ func (l *Log) retry() {
 	if err == nil {
 		err = l.storeGap()
 	}
+	if err == nil {
+		err = l.file.rehearse()
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !hasCode(l.disk.Err, corrupt) { // only a message shows that a damaged index works again
 		l.note(err)
 	}
+}
+
+// rehearse stores a long message, and removes it in the same commit. A smaller change may still fit
+// on a disk that is too full for any message.
+func (f *file) rehearse() error {
+	err := f.transactUntil(time.Now(), func(tx *sql.Tx) error {
+		_, err := tx.Exec("INSERT INTO message VALUES (0, 0, '', printf('%*s', ?, '')); DELETE FROM message WHERE id = 0", maxGroup)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return f.sync()
 }
 
 const lostUpTo = "UPDATE state SET newest = max(newest, ?1), lost = max(lost, ?1)"
