@@ -47,8 +47,9 @@ type Options struct {
 	// Without Discard, each line answers a prompt.
 	Discard func()
 
-	// Keys, if not nil, returns how many keys have arrived. It shows a paste that comes key by key.
-	Keys func() int64
+	// Keys, if not nil, returns how many keys have arrived: in all, and up to the last Enter. It shows a
+	// paste whose second line is not complete yet.
+	Keys func() (all, ended int64)
 
 	// Dial connects to the server. Default [client.Dial].
 	Dial func(context.Context, string, *client.Options) (*client.Client, error)
@@ -58,7 +59,7 @@ func (o Options) orDefaults() Options {
 	o.Address = cmp.Or(o.Address, DefaultAddress)
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Keys == nil {
-		o.Keys = func() int64 { return 0 }
+		o.Keys = func() (all, ended int64) { return 0, 0 }
 	}
 	if o.Dial == nil {
 		o.Dial = client.Dial

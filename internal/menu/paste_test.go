@@ -16,7 +16,8 @@ import (
 // previous one. The last part can be discarded if it has no line feed, as in a terminal.
 type typist struct {
 	keys *io.PipeWriter
-	slow atomic.Int64 // keys that have arrived one by one
+
+	slow, ended atomic.Int64 // keys that have arrived one by one: in all, and up to the last line
 
 	mu   sync.Mutex
 	rest string // an unfinished line
@@ -30,6 +31,8 @@ func (p *typist) swap(rest string) (was string) {
 	return was
 }
 
+func (p *typist) count() (all, ended int64) { return p.slow.Load(), p.ended.Load() }
+
 // stall before a line delays it, as a lost packet does. After drip, its keys arrive one by one.
 const stall, drip = "…", "·"
 
@@ -42,10 +45,15 @@ func (p *typist) types(parts ...string) {
 				time.Sleep(300 * time.Millisecond) //nolint:forbidigo // in a bubble
 			}
 			if line, late = strings.CutPrefix(line, drip); late {
-				for range line {
+				for _, key := range line {
+					if string(key) == stall {
+						time.Sleep(300 * time.Millisecond) //nolint:forbidigo // in a bubble
+					}
 					time.Sleep(12 * time.Millisecond) //nolint:forbidigo // in a bubble
 					p.slow.Add(1)
 				}
+				p.ended.Store(p.slow.Load())
+				line = line[strings.LastIndex(line, " ")+1:] // as if the menu had erased the rest
 			}
 			if !strings.HasSuffix(line, "\n") {
 				p.swap(line)
@@ -69,6 +77,7 @@ func TestPaste(t *testing.T) {
 		"message":          {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n9\nthree\n", "8\n"}, "Not sent: several lines"},
 		"slow network":     {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\ntwo\n" + stall + "9\n", "8\n"}, "Your choice: ha"},
 		"key by key":       {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter 9\n", "8\n"}, "Not sent: several lines"},
+		"stall in a line":  {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter" + stall + " 9\n", "8\n"}, "Not sent: several lines"},
 		"name":             {hello, []string{"1\n", "3\n", "bob\n9\n"}, "Not sent: several lines"},
 		"choice and text":  {hello + "> msg one\n< msgok 0\n", []string{"1\n", "4\none\n"}, "Sent."},
 		"choice and more":  {hello, []string{"1\n", "4\none\n9\n"}, "Not sent: several lines"},
@@ -90,7 +99,7 @@ func TestPaste(t *testing.T) {
 				person := &typist{keys: keys}
 				go person.types(append(test.typed, "9\n")...)
 				screen := &buffer{}
-				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }, Keys: person.slow.Load}
+				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }, Keys: person.count}
 				if err := menu.Run(t.Context(), in, screen, opts); err != nil {
 					t.Error(err)
 				}

@@ -68,9 +68,9 @@ const (
 
 // burst discards lines while they arrive faster than a person types. It returns their
 // number. keys is [Options.Keys].
-func (k *keyboard) burst(ctx context.Context, keys func() int64) (lines int) {
-	for gap := burstGap; ; {
-		before := keys()
+func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64)) (lines int) {
+	_, before := keys()
+	for gap := burstGap; ; gap = burstStall {
 		select {
 		case e := <-k.next():
 			if e.err != nil && !errors.Is(e.err, errTooLong) {
@@ -78,12 +78,15 @@ func (k *keyboard) burst(ctx context.Context, keys func() int64) (lines int) {
 				return lines
 			}
 			k.coming = nil
-			lines, gap = lines+1, burstStall
+			lines++
+			before, _ = keys()
 		case <-time.After(gap):
-			pastes := keys()-before > int64(gap/burstGap) // a line is arriving key by key
-			if len(k.coming) == 0 && !pastes {            // on a busy machine, both cases can be ready
+			all, _ := keys()
+			pastes := all-before > int64(gap/burstGap) // a line is arriving in pieces
+			if len(k.coming) == 0 && !pastes {         // on a busy machine, both cases can be ready
 				return lines
 			}
+			before = all
 		case <-ctx.Done():
 			return lines
 		}

@@ -20,6 +20,7 @@ type Editor struct {
 	lines  *term.Terminal
 	typed  queue
 	keys   atomic.Int64 // how many have arrived
+	ended  atomic.Int64 // how many of them up to the last Enter
 	unread strings.Reader
 }
 
@@ -65,7 +66,9 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 		case ctrlZ:
 			e.Suspend()
 		default:
-			e.keys.Add(1)
+			if n := e.keys.Add(1); key == "\r" || key == "\n" {
+				e.ended.Store(n)
+			}
 			e.typed.keys <- entry{key, err}
 		}
 	}
@@ -82,8 +85,8 @@ func (e *Editor) Read(b []byte) (int, error) {
 // Write prints before the unfinished line. It may run during a Read.
 func (e *Editor) Write(b []byte) (int, error) { return e.lines.Write(b) }
 
-// Keys returns how many keys have arrived.
-func (e *Editor) Keys() int64 { return e.keys.Load() }
+// Keys returns how many keys have arrived: in all, and up to the last Enter.
+func (e *Editor) Keys() (all, ended int64) { return e.keys.Load(), e.ended.Load() }
 
 // Discard erases the unfinished line.
 func (e *Editor) Discard() {
