@@ -109,6 +109,8 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"login-lifts", "spam-login-lifts-nothing", conform.DialectParley, `msgok`},
 		{"login-resets-the-count", "spam-login-lifts-nothing", conform.DialectParley, `it was "msgok`},
 		{"blocks-once", "spam-block-ends", conform.DialectParley, `it was "msgok`},
+		{"refuses-once-more", "spam-block-ends", conform.DialectParley, `alice got "msgok`},
+		{"limits-only-strangers", "spam-counts-messages", conform.DialectParley, `msgok 1`},
 		{"counts-lines", "spam-counts-messages", conform.DialectParley, `msgerr spam`},
 		{"inbox-by-name", "inbox-belongs-to-connection", conform.DialectParley, "the inbox belongs to the name"},
 		{"inbox-of-ten", "inbox-many", conform.DialectParley, "as message 1 in alice's inbox"},

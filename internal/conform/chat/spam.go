@@ -80,7 +80,7 @@ var spam = []*conform.Check{
 		Hint: "Count private messages to unknown recipients. Do not count messages without a text, private messages without a login, or other " +
 			"commands.",
 		Strict:     true,
-		Needs:      []string{"spam-refused-not-delivered", "msg-without-text", "privmsg-needs-login", "privmsg-unknown-recipient"},
+		Needs:      []string{"spam-refused-not-delivered", "msg-without-text", "privmsg-needs-login", "privmsg-unknown-recipient", "privmsg-delivered"},
 		TestServer: spamCountsMessages,
 	},
 }
@@ -262,9 +262,12 @@ func spamBlockEnds(t *conform.ServerT) {
 // long. began is a time before the first of the ten. Other checks judge the words of the refusal.
 func refusesOneMore(t *conform.ServerT, p *conform.Peer, began time.Time) {
 	p.Send("msg " + t.Text("one too many"))
-	got := answer(t, p)
-	if msgok.Is(got) && time.Since(began) < time.Second || isRefusal(got, roundedUp(t.SpamBlock())+1, math.MaxInt) {
+	got := p.Expect(conform.Want{Says: "an answer to the eleventh message", Is: func(string) bool { return true }})
+	if !isMessageError(got) && time.Since(began) < time.Second || isRefusal(got, roundedUp(t.SpamBlock())+1, math.MaxInt) {
 		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+refusal(t).Says, "it was %s", conform.Quote(got+"\n"))
+	}
+	if isMessageError(got) {
+		stillRefused(t, block{Peer: p, begun: began}, "in the new block")
 	}
 }
 
@@ -391,5 +394,19 @@ func spamCountsMessages(t *conform.ServerT) {
 			want = []conform.Want{conform.Exactly(incorrectRecipient), msgok}[i%2]
 		}
 		alice.Expect(want)
+	}
+	t.Note("Private messages that have a recipient count too, and a refused one does not reach it.")
+	bob, carol := t.Login("bob"), t.Login("carol")
+	bob.PassOver(isMessage)
+	refused := t.Text("one too many")
+	bob.SendTogether(append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), privmsg(carol.Name, refused))...)
+	for range rate {
+		bob.Expect(msgok)
+	}
+	bob.Expect(refusal(t))
+	for _, line := range hears(t, carol) {
+		if strings.HasSuffix(line, refused) {
+			t.Fail(conform.ExtraLine, "only the ten messages with `msgok` to carol", "carol got %s", conform.Quote(line+"\n"))
+		}
 	}
 }

@@ -264,7 +264,9 @@ func (w *wrong) spams(g *guest) bool {
 		*recent = slices.DeleteFunc(*recent, func(at time.Time) bool { return now.Sub(at) >= time.Second })
 	}
 	if len(*recent) > 10 && (w.flaw != "blocks-once" || g.blockedUntil.IsZero()) {
-		g.blockedUntil = now.Add(block)
+		if w.flaw != "refuses-once-more" || g.blockedUntil.IsZero() {
+			g.blockedUntil = now.Add(block)
+		}
 		if w.flaw != "blocks-everybody" {
 			*recent = nil
 		}
@@ -276,6 +278,9 @@ func (w *wrong) spams(g *guest) bool {
 func (w *wrong) say(g *guest, text string) string {
 	refused := w.flaw != "bare" && w.spams(g)
 	w.stuck = refused && w.flaw == "locks-at-spam"
+	if refused && w.flaw == "limits-only-strangers" {
+		return "msgerr spam, blocked for 1 s"
+	}
 	if refused && w.flaw != "delivers-refused" {
 		return "msgerr spam"
 	}
@@ -359,6 +364,8 @@ func (w *wrong) whisper(g *guest, argument string) string {
 		return "msgerr incorrect format"
 	case !g.authorized:
 		return "msgerr unauthorized"
+	case w.flaw == "limits-only-strangers" && to == nil && w.spams(g):
+		return "msgerr spam, blocked for 1 s"
 	case to == nil || !to.authorized:
 		return "msgerr incorrect recipient"
 	}
