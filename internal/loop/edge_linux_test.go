@@ -60,7 +60,7 @@ func TestManySpeakAtOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := open(t, "polled")
 			h.loop.Do(func() { h.opts.OutboxLimit = c.limit })
-			reader := h.dial(t)
+			reader := h.dialFast(t)
 			var all []*client
 			for i := range c.speakers {
 				p := h.dial(t) // in sync mode it can send without reading the others' messages
@@ -93,11 +93,11 @@ func TestManySpeakAtOnce(t *testing.T) {
 // Rules: P-71
 func TestMuchFromElsewhere(t *testing.T) {
 	h := open(t, "polled")
-	h.loop.Do(func() { h.opts.OutboxLimit = 360_000 }) // most of it, because a busy kernel takes little
-	for range 100 {                                    // the loop writes to these first
+	h.loop.Do(func() { h.opts.OutboxLimit = 200_000 })
+	for range 100 { // the loop writes to these first
 		h.dial(t)
 	}
-	reader := h.dial(t)
+	reader := h.dialFast(t)
 	line := "msg amy " + strings.Repeat("x", 16<<10) + "\n" // four of them fill a sweep
 	for range 6 {
 		h.loop.DoInTurn("", func() (size int) {
@@ -119,8 +119,8 @@ func TestMuchFromElsewhere(t *testing.T) {
 func TestManyGoOnAtOnce(t *testing.T) {
 	const speakers, short = 30, 2500
 	h := open(t, "polled")
-	h.loop.Do(func() { h.disk = new(disk) })
-	reader := h.dial(t)
+	h.loop.Do(func() { h.disk, h.opts.OutboxLimit = new(disk), 250_000 })
+	reader := h.dialFast(t)
 	var clients []*client
 	var all []*member
 	for i := range speakers {
@@ -222,8 +222,8 @@ func TestManySendPaddedMessages(t *testing.T) {
 func TestManyWhisperAtOnce(t *testing.T) {
 	const crowd, each = 100, 40
 	h := open(t, "polled")
-	h.loop.Do(func() { h.opts.OutboxLimit = 160_000 }) // most of them, because a busy kernel takes little
-	reader := h.dial(t)
+	h.loop.Do(func() { h.opts.OutboxLimit = 120_000 })
+	reader := h.dialFast(t)
 	reader.expect("login a\n", "loginok")
 	h.askBehind(crowd, strings.Repeat("privmsg a x\n", each), func() {})
 	for i := range crowd * each {

@@ -17,6 +17,7 @@ import (
 	"parley/internal/hub"
 	"parley/internal/loop"
 	"parley/internal/session"
+	"parley/internal/wire"
 	"parley/proto"
 )
 
@@ -88,12 +89,12 @@ func open(t *testing.T, way string) *house {
 			<-h.ended
 		}
 	})
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := wire.Listen(t.Context(), "127.0.0.1:0", time.Minute) // with the server's small buffers
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.addr = ln.Addr().String()
-	ways[way](h, ln.(*net.TCPListener))
+	ways[way](h, ln.TCPListener)
 	return h
 }
 
