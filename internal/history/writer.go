@@ -100,16 +100,16 @@ func (l *Log) overdue(wait time.Duration) (upTo int64) {
 // has space again, although nobody speaks.
 func (l *Log) retry() {
 	l.mu.Lock()
-	failing := l.disk.Err != nil
+	failure := l.disk.Err
 	l.mu.Unlock()
-	if !failing {
+	if failure == nil {
 		return
 	}
 	err := l.present()
 	if err == nil {
 		err = l.storeGap()
 	}
-	if err == nil {
+	if err == nil && !hasCode(failure, corrupt) {
 		err = l.file.rehearse()
 	}
 	l.mu.Lock()
