@@ -395,15 +395,27 @@ func spamCountsMessages(t *conform.ServerT) {
 		}
 		alice.Expect(want)
 	}
+	spamCountsDelivered(t)
+}
+
+func spamCountsDelivered(t *conform.ServerT) {
 	t.Note("Private messages that have a recipient count too, and a refused one does not reach it.")
 	bob, carol := t.Login("bob"), t.Login("carol")
 	bob.PassOver(isMessage)
-	refused := t.Text("one too many")
+	refused, began := t.Text("one too many"), time.Now()
 	bob.SendTogether(append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), privmsg(carol.Name, refused))...)
 	for range rate {
 		bob.Expect(msgok)
 	}
-	bob.Expect(refusal(t))
+	got := answer(t, bob)
+	if msgok.Is(got) && time.Since(began) >= time.Second {
+		t.Remark("this server takes more than a second for eleven private messages, so that they are not spam")
+		carol.Ignore()
+		return
+	}
+	if want := refusal(t); !want.Is(got) {
+		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+want.Says, "it was %s", conform.Quote(got+"\n"))
+	}
 	for _, line := range hears(t, carol) {
 		if strings.HasSuffix(line, refused) {
 			t.Fail(conform.ExtraLine, "only the ten messages with `msgok` to carol", "carol got %s", conform.Quote(line+"\n"))
