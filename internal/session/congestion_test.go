@@ -84,3 +84,22 @@ func TestShareInCongestion(t *testing.T) {
 		t.Errorf("after the block: got %q", got)
 	}
 }
+
+// The texts of a steady sender's last second need never pass a multiple of 1 KiB.
+//
+// Rules: P-71
+func TestSteadySenderInCongestion(t *testing.T) {
+	r, sender, _ := congestible(t, 4)
+	congested := r.opts.Congested
+	r.opts.Congested = nil
+	for range 10 {
+		sender.answerTo(921)
+		r.pass(105 * time.Millisecond)
+	}
+	r.opts.Congested = congested
+	sender.answerTo(921)
+	r.pass(105 * time.Millisecond)
+	if got := sender.answerTo(921); !strings.HasPrefix(got, "msgerr spam") {
+		t.Errorf("got %q", got)
+	}
+}

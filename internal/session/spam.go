@@ -16,6 +16,8 @@ type spamWindow struct {
 	count  int       // messages in recent
 	bytes  int       // of the public ones among them
 	until  time.Time // the end of the latest block
+
+	unasked int // bytes of public texts since the latest question of congests
 }
 
 type moment struct {
@@ -43,7 +45,11 @@ func (w *spamWindow) take(now time.Time, size int) (left time.Duration, began bo
 // congests reports whether a message exceeds the sender's share during a congestion (P-71d). The
 // question visits all sessions, so it comes only once for each share of bytes.
 func (w *spamWindow) congests(size int) bool {
-	return (w.bytes+size)/share > w.bytes/share && w.opts.Congested != nil && w.opts.Congested()
+	if w.unasked += size; size == 0 || w.bytes+size < share || w.unasked < share {
+		return false
+	}
+	w.unasked = 0
+	return w.opts.Congested != nil && w.opts.Congested()
 }
 
 // add counts a message at now.
