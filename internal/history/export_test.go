@@ -94,3 +94,9 @@ const MaxUnmerged = maxUnmerged
 
 // AwaitPause is the rest after a cancelled step of a merge.
 func (l *Log) AwaitPause(most time.Duration) { l.awaitPause(most) }
+
+// Vacuum is the last step of an erase if no server runs.
+var Vacuum = vacuum
+
+// CheckName is the first step of each command of an operator.
+var CheckName = checkName

@@ -97,6 +97,7 @@ func vacuum(ctx context.Context, name string) error {
 	}
 	defer lock.release()
 	return readWrite(name, func(f *file) error {
+		_ = f.lockLog() // without it, other commands take us for a server that uses another name
 		if _, err := f.write.ExecContext(ctx, "VACUUM"); err != nil {
 			return err
 		}

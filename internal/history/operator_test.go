@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -130,4 +131,25 @@ func TestEraseDelaysNoSender(t *testing.T) {
 			t.Errorf("after Scrub, the secret is left, or %v", err)
 		}
 	})
+}
+
+// watched is a context that calls a function when a statement begins to watch it.
+type watched struct {
+	context.Context
+
+	began func()
+}
+
+func (w watched) Done() <-chan struct{} { w.began(); return w.Context.Done() }
+
+// An erase locks the file as a server does. Other commands must not take it for one with another name.
+func TestCommandsDuringAVacuum(t *testing.T) {
+	file := stored(t, "one")
+	during := errors.New("no statement began")
+	if err := history.Vacuum(watched{t.Context(), sync.OnceFunc(func() { during = history.CheckName(file) })}, file); err != nil {
+		t.Fatal(err)
+	}
+	if during != nil {
+		t.Error(during)
+	}
 }
