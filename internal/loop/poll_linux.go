@@ -206,7 +206,7 @@ func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }
 
 func (s *sock) close(_ bool, closed func()) {
 	s.poller.socks[s.fd] = nil
-	if p, ok := s.conn.peer.(interface{ FollowTail(fd uintptr) }); ok && hasUnsent(s.fd) {
+	if p, ok := s.conn.peer.(interface{ FollowTail(fd uintptr) }); ok && hasOutput(s.fd) {
 		p.FollowTail(uintptr(s.fd))
 	}
 	closeFD(s.fd)

@@ -85,10 +85,10 @@ func repeated(call uintptr, fd int, p unsafe.Pointer, a, b int) (int, unix.Errno
 	}
 }
 
-// hasUnsent reports whether output waits in a socket.
-func hasUnsent(fd int) bool {
+// hasOutput reports whether a socket has output that is unsent or in flight.
+func hasOutput(fd int) bool {
 	var size int32
-	_, _, _ = unix.RawSyscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCOUTQNSD, uintptr(unsafe.Pointer(&size)))
+	_, _, _ = unix.RawSyscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCOUTQ, uintptr(unsafe.Pointer(&size)))
 	return size > 0
 }
 

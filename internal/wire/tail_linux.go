@@ -47,11 +47,18 @@ func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
 // Close leaves the rest to the kernel.
 func (t *Tail) Close() { _ = unix.Close(t.fd) }
 
-// notSent returns the number of bytes that wait in a socket. A broken one has none.
+// fewInFlight is how many bytes in flight make no tail. Nearly every connection ends with some.
+const fewInFlight = 16 << 10
+
+// notSent returns the number of bytes that wait in a socket. Those in flight count if they are many,
+// because a peer need not acknowledge them. A broken socket has none.
 func notSent(fd int) uint32 {
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 	if err != nil || info.State == unix.BPF_TCP_CLOSE {
 		return 0
+	}
+	if all, _ := unix.IoctlGetInt(fd, unix.SIOCOUTQ); all > fewInFlight {
+		return uint32(all)
 	}
 	return info.Notsent_bytes
 }
