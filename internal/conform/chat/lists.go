@@ -46,13 +46,6 @@ var lists = []*conform.Check{
 		TestServer: func(t *conform.ServerT) { usersGone(t, (*conform.Peer).Close) },
 	},
 	{
-		ID: "users-gone-without-a-line", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Alone, Step: leavesFrom, Points: 1, Strict: true,
-		Title:      "`users` no longer lists a client that has closed without a login or any other line",
-		Hint:       "Remove every client whose stream has ended, whether it has logged in or not.",
-		Needs:      []string{"users-gone-after-close", "users-anonymous", "member-before-speaking"},
-		TestServer: usersGoneWithoutALine,
-	},
-	{
 		ID: "users-gone-after-reset", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Last, Step: leavesFrom, Points: 1,
 		Title: "After a connection is reset in the middle of a line, `users` no longer lists the client",
 		Hint:  "A read error ends a client's thread just as EOF does. Remove the client from the collection in `finally`.",
@@ -63,6 +56,13 @@ var lists = []*conform.Check{
 				p.Reset()
 			})
 		},
+	},
+	{
+		ID: "users-gone-without-a-line", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Last, Step: leavesFrom, Points: 1, Strict: true,
+		Title:      "`users` no longer lists a client that has left without a login or any other line",
+		Hint:       "Remove every client whose stream has ended, whether it has logged in or not.",
+		Needs:      []string{"users-gone-after-close", "users-gone-after-reset", "users-anonymous", "member-before-speaking"},
+		TestServer: usersGoneWithoutALine,
 	},
 }
 
@@ -182,15 +182,21 @@ func awaitGone(t *conform.ServerT, alice *conform.Peer, name string) {
 		"it was still there %v after bob's connection had ended", afterLeaving(t))
 }
 
-// usersGoneWithoutALine finds bob's name by comparing lists, because he must send nothing.
 func usersGoneWithoutALine(t *conform.ServerT) {
 	alice := member(t, "alice")
 	alice.PassOver(isMessage)
+	leavesWithoutALine(t, alice, "bob", (*conform.Peer).Close)
+	t.Note("The next client resets its connection.")
+	leavesWithoutALine(t, alice, "bobby", (*conform.Peer).Reset)
+}
+
+// leavesWithoutALine finds the client's name by comparing lists, because it must send nothing.
+func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, leave func(*conform.Peer)) {
 	for round := range rounds {
-		before, bob := namesAsked(alice), t.Dial(fmt.Sprint("bob", round+1))
+		before, bob := namesAsked(alice), t.Dial(fmt.Sprint(who, round+1))
 		awaitMember(t, alice, bob) // until then, the only new name may be that of a stranger
 		fresh := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) })
-		bob.Close()
+		leave(bob)
 		if len(fresh) == 1 {
 			awaitGone(t, alice, fresh[0])
 			return

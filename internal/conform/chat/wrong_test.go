@@ -137,6 +137,7 @@ func (w *wrong) serve(g *guest) {
 	}
 	w.mu.Lock()
 	late := w.flaw == "inbox-holds-the-name" && len(g.inbox) > 0 || w.flaw == "inbox-and-long-line-holds-the-name" && len(line) > 16384
+	late = late || w.flaw == "keeps-silent-resets" && line == "" && lines.Err() != nil
 	w.mu.Unlock()
 	if late {
 		<-time.After(3 * time.Second)
