@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findCompletion, next } from "../assets/compose.js";
 import { messageClasses } from "../assets/log.js";
-import { day, hue, mentions, pieces, tamed, visibleOf } from "../assets/text.js";
+import { day, hue, mentions, ordered, pieces, tamed, visibleOf } from "../assets/text.js";
 
 const links = (text) => pieces(text).flatMap((p) => (p.href ? [p.text] : []));
 
@@ -161,4 +161,10 @@ test("a tamed text has codes after 20 unusual characters", () => {
 
 test("texts that fit together are not folded earlier, however many they are", () => {
   assert.equal(visibleOf([...Array(950).fill("x".repeat(112)), "x".repeat(900)]).at(-1), 900);
+});
+
+test("marks of direction cannot reverse a word with the help of other invisible characters", () => {
+  for (const gap of ["", "\ufff9", "\u200a"]) {
+    for (const word of ["exe", "да"]) assert.doesNotMatch(ordered(`א ${[...word].join(`\u200f${gap}`)}`), /\u200f/);
+  }
 });
