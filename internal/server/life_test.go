@@ -130,8 +130,8 @@ func TestSilentReaderHurtsNobody(t *testing.T) {
 //
 // Rules: P-71
 func TestCongestionBlocksTheTalker(t *testing.T) {
-	opts := options()
-	opts.SpamRate = 1_000_000
+	opts, log := options(), new(notes)
+	opts.SpamRate, opts.Log = 1_000_000, slog.New(slog.NewTextHandler(log, nil))
 	_, addrs := start(t, opts)
 	for range 4 {
 		join(t, addrs["chat"])
@@ -143,6 +143,7 @@ func TestCongestionBlocksTheTalker(t *testing.T) {
 	if !strings.HasPrefix(got, "msgerr spam") {
 		t.Errorf("the talker got %q", got)
 	}
+	await(t, "a line in the log", func() bool { return log.has("network may be overloaded") })
 }
 
 // With a write timeout of milliseconds, one that reads nothing is cut even

@@ -117,7 +117,7 @@ func (s *Server) registerLines(r registry) {
 	stats.Fanout = func(n int) { fanout(float64(n)) }
 
 	r.counter("parley_inbox_drops_total", "Oldest messages dropped from full inboxes.", stats.InboxDrops.Load)
-	r.counter("parley_spam_blocks_total", "Times that a client was blocked because it exceeded --spam-rate.", stats.Blocks.Load)
+	r.counter("parley_spam_blocks_total", "Times that a client was blocked because it exceeded --spam-rate, or sent much in a congestion.", stats.Blocks.Load)
 	r.counter("parley_spam_refusals_total", "Messages refused because the sender was blocked.", stats.Refused.Load)
 }
 

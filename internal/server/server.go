@@ -76,17 +76,18 @@ type Server struct {
 	certificate *certificate
 	secure      *tls.Config
 
-	stats           session.Stats
-	refusals        atomic.Uint64 // refused connections
-	refusalLogged   seldom
-	foreignLogged   seldom
-	headerLogged    seldom
-	handshakeLogged seldom
-	overBudget      atomic.Uint64 // refused commands
-	budgetLogged    seldom
-	memoryDrops     atomic.Uint64 // messages that inboxes lost because of the memory limit
-	memoryCuts      atomic.Uint64 // sessions disconnected because of it
-	reliefLogged    seldom
+	stats            session.Stats
+	refusals         atomic.Uint64 // refused connections
+	refusalLogged    seldom
+	foreignLogged    seldom
+	headerLogged     seldom
+	handshakeLogged  seldom
+	overBudget       atomic.Uint64 // refused commands
+	budgetLogged     seldom
+	memoryDrops      atomic.Uint64 // messages that inboxes lost because of the memory limit
+	memoryCuts       atomic.Uint64 // sessions disconnected because of it
+	reliefLogged     seldom
+	congestionLogged seldom
 
 	// Owned by the loop.
 	peers    map[peer]struct{} // everybody who is connected
@@ -154,7 +155,7 @@ func (s *Server) startLoop(silence time.Duration, held int) (err error) {
 	}
 	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go}
 	s.sessions.Memory = session.NewMemory(held, func() { s.loop.Post(s.relieve) })
-	s.sessions.Congested = func() bool { return session.Congested(s.chatSessions) }
+	s.sessions.Congested = s.congested
 	go s.loop.Run()
 	return nil
 }

@@ -1,19 +1,25 @@
 package session
 
-import "iter"
+import (
+	"iter"
+	"unicode/utf8"
+)
 
-// One slow reader is disconnected (P-71b). If most readers are slow, the cause is the server's own
-// network, and one sender could have all of them disconnected. So that sender is blocked instead
+// One slow reader is disconnected (P-71b). If many readers are slow, the likely cause is the server's
+// own network, and one sender could have all of them disconnected. So that sender is blocked instead
 // (P-71d, decision 56).
 const (
 	// share is how many bytes of public texts a connection may send in a second of congestion.
 	share = 1 << 10
 	// fewSlow readers are no congestion, even in a small chat.
 	fewSlow = 3
+	// slowPart of the readers may be slow. TCP shares a link unevenly: when half are behind, the
+	// slowest are already disconnected.
+	slowPart = 8
 )
 
-// Congested reports whether most members that get messages at once have a quarter of their outbox
-// limit unread. sessions must yield all sessions of the chat.
+// Congested reports whether more than an eighth of the members in async mode have a quarter of their
+// outbox limit unread. sessions must yield all sessions of the chat.
 func Congested(sessions iter.Seq[*Session]) bool {
 	readers, slow := 0, 0
 	for s := range sessions {
@@ -24,5 +30,13 @@ func Congested(sessions iter.Seq[*Session]) bool {
 			slow++
 		}
 	}
-	return slow > fewSlow && slow > readers/2
+	return slow > fewSlow && slow > readers/slowPart
+}
+
+// sentSize returns an upper bound for the size of a text on its way to others (P-9).
+func sentSize(text []byte) int {
+	if utf8.Valid(text) {
+		return len(text)
+	}
+	return len(text) * utf8.RuneLen(utf8.RuneError)
 }

@@ -47,10 +47,10 @@ func TestWhatIsCongestion(t *testing.T) {
 	}{
 		"three are slow":       {3, 0, nil, false},
 		"four are slow":        {4, 0, nil, true},
-		"half are slow":        {5, 5, func(p *peer) { p.take(100) }, false},
-		"most are slow":        {5, 4, func(p *peer) { p.take(100) }, true},
-		"the others use sync":  {4, 9, func(p *peer) { p.take(100); p.send("sync\n") }, true},
-		"the others have left": {4, 9, func(p *peer) { p.take(100); p.EOF(p.r.now) }, true},
+		"an eighth is slow":    {5, 35, func(p *peer) { p.take(100) }, false},
+		"more are slow":        {5, 34, func(p *peer) { p.take(100) }, true},
+		"the others use sync":  {4, 40, func(p *peer) { p.take(100); p.send("sync\n") }, true},
+		"the others have left": {4, 40, func(p *peer) { p.take(100); p.EOF(p.r.now) }, true},
 		"most slow ones left":  {1, 9, func(p *peer) { p.EOF(p.r.now) }, false},
 	} {
 		_, sender, all := congestible(t, c.slow+c.others)
@@ -101,5 +101,17 @@ func TestSteadySenderInCongestion(t *testing.T) {
 	r.pass(105 * time.Millisecond)
 	if got := sender.answerTo(921); !strings.HasPrefix(got, "msgerr spam") {
 		t.Errorf("got %q", got)
+	}
+}
+
+// The network carries three bytes for an invalid one.
+//
+// Rules: P-71
+func TestInvalidTextInCongestion(t *testing.T) {
+	_, sender, _ := congestible(t, 4)
+	sender.got = ""
+	sender.send("msg " + strings.Repeat("\xff", 400) + "\n")
+	if sender.take(100); sender.got != blocked {
+		t.Errorf("got %q", sender.got)
 	}
 }
