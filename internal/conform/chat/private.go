@@ -134,6 +134,7 @@ func privmsgDelivered(t *conform.ServerT) {
 		if first, ok := alice.Line(t.Timeout()); !ok || t.Fence().Is(first) {
 			return "" // public messages get no answer either: msg-answered covers that
 		}
+		t.Learn(noAnswer)
 		return overlookSilence(t, alice, "privmsg")
 	}))
 }

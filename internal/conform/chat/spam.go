@@ -2,6 +2,7 @@ package chat
 
 import (
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -387,8 +388,7 @@ func spamCountsMessages(t *conform.ServerT) {
 	alice.ExpectLine("loginok")
 	t.Note("Five private messages to unknown recipients and five public ones count. The next message is the eleventh.")
 	lines := slices.Repeat([]string{privmsg(nobody, t.Text("hi")), "msg " + t.Text("hi")}, rate/2+1)
-	alice.SendTogether(lines...)
-	for i := range lines {
+	for i := range sendAll(t, alice, lines) {
 		want := refusal(t)
 		if i < rate {
 			want = []conform.Want{conform.Exactly(incorrectRecipient), msgok}[i%2]
@@ -398,14 +398,35 @@ func spamCountsMessages(t *conform.ServerT) {
 	spamCountsDelivered(t)
 }
 
+// sendAll sends lines, and yields the index of each when its answer is due. If the server answers only
+// some private messages, it sends one at a time, or the answers could not be assigned.
+func sendAll(t *conform.ServerT, p *conform.Peer, lines []string) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		singly := t.Learned("privmsg-delivered") == noAnswer
+		if !singly {
+			p.SendTogether(lines...)
+		}
+		for i, line := range lines {
+			if singly {
+				p.Send(line)
+			}
+			if !yield(i) {
+				return
+			}
+		}
+	}
+}
+
 func spamCountsDelivered(t *conform.ServerT) {
 	t.Note("Private messages that have a recipient count too, and a refused one does not reach it.")
 	bob, carol := t.Login("bob"), t.Login("carol")
 	bob.PassOver(isMessage)
 	refused, began := t.Text("one too many"), time.Now()
-	bob.SendTogether(append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), privmsg(carol.Name, refused))...)
-	for range rate {
-		bob.Expect(msgok)
+	lines := append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), privmsg(carol.Name, refused))
+	for i := range sendAll(t, bob, lines) {
+		if i < rate {
+			bob.Expect(msgok)
+		}
 	}
 	got := answer(t, bob)
 	if msgok.Is(got) && time.Since(began) >= time.Second {

@@ -100,7 +100,11 @@ func TestOverlooked(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			report := run(t, m, conform.Options{Only: some[m.Target], Timeout: impatience})
+			only := some[m.Target]
+			if name == "forgets-the-private-msgok" {
+				only = slices.Concat(only, []string{"spam-counts-messages"})
+			}
+			report := run(t, m, conform.Options{Only: only, Timeout: impatience, SpamBlock: patientBlock})
 			for _, r := range report.Results {
 				want := conform.Passed
 				switch {
