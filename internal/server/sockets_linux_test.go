@@ -90,7 +90,6 @@ func checkSocket(t *testing.T, fd int) {
 		"TCP_NODELAY":                      {unix.IPPROTO_TCP, unix.TCP_NODELAY, 1},
 		"TCP_NOTSENT_LOWAT":                {unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, 128 << 10},
 		"SO_RCVBUF":                        {unix.SOL_SOCKET, unix.SO_RCVBUF, 256 << 10},
-		"SO_SNDBUF":                        {unix.SOL_SOCKET, unix.SO_SNDBUF, 384 << 10},
 	} {
 		if got, err := unix.GetsockoptInt(fd, o.level, o.option); got != o.want || err != nil {
 			t.Errorf("%s is %d, want %d (%v)", name, got, o.want, err)

@@ -11,19 +11,14 @@ import (
 // that has once sent fast gets megabytes.
 const unread = 256 << 10
 
-// unacknowledged limits the kernel's memory for all output, in bytes. By default, a client that
-// delays its acknowledgements gets megabytes, because [unsent] does not count what is in flight.
-const unacknowledged = 384 << 10
-
 // boundBuffers sets the limits if the kernel knows them; parley also works without.
 func boundBuffers(fd uintptr) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsent)
-	boundMemory(int(fd))
+	boundUnread(int(fd))
 }
 
-func boundMemory(fd int) {
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, unread/2) // the kernel doubles both
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, unacknowledged/2)
+func boundUnread(fd int) {
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, unread/2) // the kernel doubles it
 }
 
 // bequeath sets options on a listener that Go would otherwise set on each accepted
@@ -42,7 +37,7 @@ func bequeath(fd uintptr, keepAlive net.KeepAliveConfig) {
 
 // Inherit copies our options from a listener to a connection that may have arrived before [Adopt].
 func Inherit(listener, fd int) {
-	boundMemory(fd)
+	boundUnread(fd)
 	for level, names := range map[int][]int{
 		unix.SOL_SOCKET:  {unix.SO_KEEPALIVE},
 		unix.IPPROTO_TCP: {unix.TCP_KEEPIDLE, unix.TCP_KEEPINTVL, unix.TCP_KEEPCNT, unix.TCP_NODELAY, unix.TCP_NOTSENT_LOWAT},
