@@ -29,7 +29,8 @@ func TailOf(fd uintptr) *Tail {
 // gives up, and [Tail.Close] resets the connection.
 func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
 	left, since := notSent(t.fd), time.Now()
-	for pause := 10 * time.Millisecond; left > 0; pause = min(2*pause, time.Second) {
+	// The pause grows slowly, because the tail keeps its place until the next look.
+	for pause := 10 * time.Millisecond; left > 0; pause = min(pause+pause/8, time.Second) {
 		select {
 		case <-ctx.Done():
 			return
