@@ -157,7 +157,7 @@ export const harmless = (text) => text.replace(controls, "?");
 export const plain = (text) => text.replace(directions, "");
 
 const rightToLeft = /(?=[\p{L}\p{N}])[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]/u;
-const splitWord = /[\w\p{LC}][\p{Default_Ignorable_Code_Point}\p{Cf}\u2000-\u200a]+[\w\p{LC}]/u;
+const splitWord = /[\w\p{LC}][\u2000-\u200a]*[\p{DI}\p{Cf}][\p{DI}\p{Cf}\u2000-\u200a]*[\w\p{LC}]/u;
 
 /** Within more than 60 nested changes of direction, browsers ignore the direction of a link. */
 const maxDirections = 50;
