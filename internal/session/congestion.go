@@ -2,6 +2,7 @@ package session
 
 import (
 	"iter"
+	"time"
 	"unicode/utf8"
 )
 
@@ -16,14 +17,16 @@ const (
 	// slowPart of the readers may be slow. TCP shares a link unevenly: when half are behind, the
 	// slowest are already disconnected.
 	slowPart = 8
+	// A reader that has taken nothing for stalled does not read at all, and says nothing about the network.
+	stalled = 3 * time.Second
 )
 
 // Congested reports whether more than an eighth of the members in async mode have a quarter of their
 // outbox limit unread. sessions must yield all sessions of the chat.
-func Congested(sessions iter.Seq[*Session]) bool {
+func Congested(now time.Time, sessions iter.Seq[*Session]) bool {
 	readers, slow := 0, 0
 	for s := range sessions {
-		if s.locked || s.inSync || s.leaving || s.broken {
+		if s.locked || s.inSync || s.leaving || s.broken || !s.wrote.IsZero() && now.Sub(s.wrote) >= stalled {
 			continue
 		}
 		if readers++; s.out.unread() > s.limits.OutboxLimit/4 {

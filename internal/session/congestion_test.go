@@ -14,7 +14,7 @@ import (
 func congestible(t *testing.T, readers int) (r *room, sender *peer, all []*peer) {
 	r = newRoom(t)
 	r.opts.OutboxLimit = 40_000
-	r.opts.Congested = func() bool { return session.Congested(slices.Values(r.sessions)) }
+	r.opts.Congested = func() bool { return session.Congested(r.now, slices.Values(r.sessions)) }
 	for range readers {
 		all = append(all, r.join())
 	}
@@ -113,5 +113,21 @@ func TestInvalidTextInCongestion(t *testing.T) {
 	sender.send("msg " + strings.Repeat("\xff", 400) + "\n")
 	if sender.take(100); sender.got != blocked {
 		t.Errorf("got %q", sender.got)
+	}
+}
+
+// Unfinished programs of students often read nothing. Others must not be blocked for that.
+//
+// Rules: P-71
+func TestStalledReadersAreNoCongestion(t *testing.T) {
+	for silence, congested := range map[time.Duration]bool{2 * time.Second: true, 3 * time.Second: false} {
+		r, sender, readers := congestible(t, 4)
+		for _, p := range readers {
+			p.take(1)
+		}
+		r.pass(silence)
+		if got := sender.answerTo(1024); (got == blocked) != congested {
+			t.Errorf("after %v: got %q", silence, got)
+		}
 	}
 }
