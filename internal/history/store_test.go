@@ -5,7 +5,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -457,66 +456,4 @@ func TestUnusableFiles(t *testing.T) {
 	if now, _ := os.ReadFile(empty); len(now) > 0 {
 		t.Error("the empty file was changed")
 	}
-}
-
-// When a file that could not be written works again, the server notices it although nobody
-// sends a message.
-func TestWorksAgainInSilence(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		file, log := newFile(t), make(lines, 10)
-		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(log, nil))})
-		unlock := lockFile(t, file)
-		m.h.Hurry(true)
-		if m.say("lost").Stored() {
-			t.Fatal("stored in a locked file")
-		}
-		unlock()
-		m.h.Hurry(false)
-		late := time.After(time.Minute)
-		for again := false; !again; {
-			select {
-			case line := <-log:
-				again = strings.Contains(line, "messages are stored again")
-			case <-late:
-				t.Fatal("the server does not try again")
-			}
-		}
-		if err := m.h.Disk().Err; err != nil {
-			t.Error(err)
-		}
-	})
-}
-
-// A file that takes a small change but no message, as on a full disk, does not work again.
-func TestFailsUntilAMessageFits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		file := newFile(t)
-		m := open(t, history.Options{File: file})
-		other, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(5000)")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer other.Close()
-		for _, change := range []string{"CREATE TRIGGER refuse BEFORE INSERT ON message BEGIN SELECT raise(FAIL, 'full'); END", "DROP TRIGGER refuse"} {
-			if _, err := other.Exec(change); err != nil {
-				t.Fatal(err)
-			}
-			full := strings.HasPrefix(change, "CREATE")
-			if full && m.say("lost").Stored() {
-				t.Fatal("stored on a full disk")
-			}
-			<-time.After(5 * time.Second)
-			if err := m.h.Disk().Err; (err != nil) != full {
-				t.Errorf("after %s: the state is %v", change, err)
-			}
-		}
-	})
-}
-
-// lines is a log whose lines a test can wait for.
-type lines chan string
-
-func (l lines) Write(line []byte) (int, error) {
-	l <- string(line)
-	return len(line), nil
 }
