@@ -50,7 +50,7 @@ var numbers = []*conform.Check{
 	},
 	{
 		ID: "outbox-limit", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
-		Title:      "A client is disconnected when 1 MiB of messages waits for it, neither much earlier nor much later",
+		Title:      "The server stores 1 MiB of messages for a client that does not read, neither much less nor much more",
 		Hint:       "Count the bytes of the public and private messages in each client's queue, not their number. A timeout alone does not limit them.",
 		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient"},
 		TestServer: outboxLimit,
@@ -175,17 +175,18 @@ func holdsInboxBytes(t *conform.ServerT, p *conform.Peer, want []string) {
 }
 
 // whisperAll connects a speaker that sends these texts to one recipient. It takes any answers,
-// because the server may disconnect the recipient meanwhile.
-func whisperAll(t *conform.ServerT, who string, to *conform.Peer, texts []string) {
+// because the server may disconnect the recipient meanwhile. It reports whether the recipient was busy.
+func whisperAll(t *conform.ServerT, who string, to *conform.Peer, texts []string) (busy bool) {
 	speaker := t.Login(who)
 	speaker.PassOver(isMessage)
 	for _, text := range texts {
 		speaker.Send(privmsg(to.Name, text))
 	}
 	for range texts {
-		answer(t, speaker)
+		busy = answer(t, speaker) == "msgerr recipient busy" || busy
 	}
 	speaker.Leave()
+	return busy
 }
 
 // fill connects this many speakers one after the other. Each publishes ten messages. fill
@@ -285,46 +286,51 @@ const (
 // outboxLimit measures in two ways. With small buffers on the way, the limit is about what others
 // have published until the end. With large ones, it is the part of that which never arrives.
 func outboxLimit(t *conform.ServerT) {
+	if t.Learned("msg-answered") == noAnswer { // a probe for the missing answer would reset the reader's connection
+		t.Skip("it requires `msgok`, which never comes: see msg-answered")
+	}
 	alice := member(t, "alice")
-	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) {
+	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) bool {
 		talk(t, slices.Values([]int{round}), alice, reader) // other checks judge delays
+		return false
 	})
-	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) {
+	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) bool {
 		var texts []string
 		for i := range 10 {
 			texts = append(texts, longMessage(t, round*10+i+1))
 		}
-		whisperAll(t, fmt.Sprintf("%sfriend%d", reader.Who, round+1), reader, texts)
+		return whisperAll(t, fmt.Sprintf("%sfriend%d", reader.Who, round+1), reader, texts)
 	})
 }
 
-// speak lets one speaker send ten messages of floodLine bytes, which reach reader.
-type speak func(round int, reader *conform.Peer)
+// speak lets one speaker send ten messages of floodLine bytes to reader. It reports whether the
+// server has refused one for the reader's sake (P-71e).
+type speak func(round int, reader *conform.Peer) (busy bool)
 
 // limitsOutbox checks the limit with one kind of messages.
 func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send speak) {
 	wrong := t.InTime(func(attempt int) string {
-		published, lost, stalled := overflow(t, alice, kind, attempt, send)
+		published, stored, stalled := overflow(t, alice, kind, attempt, send)
 		switch {
-		case outboxBytes <= published && published <= outboxMost, outboxLeast <= lost && lost <= outboxMost:
-		case stalled >= stalling && lost < outboxLeast:
+		case outboxBytes <= published && published <= outboxMost, outboxLeast <= stored && stored <= outboxMost:
+		case stalled >= stalling && stored < outboxLeast:
 			t.Note("That took so long that the server may have disconnected it for its silence.")
-		case lost > outboxMost:
-			return fmt.Sprintf("the server stored about %d KiB for it, or more", lost>>10)
+		case stored > outboxMost:
+			return fmt.Sprintf("the server stored about %d KiB for it, or more", stored>>10)
 		default:
-			return fmt.Sprintf("it was gone after %d KiB, and the server had stored only about %d KiB of them", published>>10, lost>>10)
+			return fmt.Sprintf("it was gone or busy after %d KiB, and the server had stored only about %d KiB of them", published>>10, stored>>10)
 		}
 		return ""
 	})
 	if wrong != "" {
-		t.Fail(conform.WrongLine, "a client that does not read to be disconnected when 1 MiB of "+kind+" messages waits for it", "%s", wrong)
+		t.Fail(conform.WrongLine, "a limit of 1 MiB for "+kind+" messages that wait for a client", "%s", wrong)
 	}
 }
 
-// overflow publishes until a client that does not read is gone, or until the flood ends. It
-// returns the bytes published, and those that the client never gets. For at most stalled, the
+// overflow publishes until a client that does not read is gone or busy, or until the flood ends. It
+// returns the bytes published, and those that the server has stored. For at most stalled, the
 // buffers on the way were full.
-func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, lost int, stalled time.Duration) {
+func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, stored int, stalled time.Duration) {
 	const round = 10 * floodLine // the bytes of one speaker
 	var began []time.Time        // of each round
 	reader := unread(t, fmt.Sprint(kind, attempt), nil, alice)
@@ -333,8 +339,12 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 	t.Note("The client %s reads nothing. Others send %s messages of %d bytes until it is not in the list.", reader.Who, kind, floodLine)
 	for range t.AllOf(floodSpeakers, "speakers") {
 		began = append(began, time.Now())
-		send(published/round, reader)
-		published += round
+		busy := send(published/round, reader)
+		if published += round; busy {
+			// The reader will get all that was accepted, so nothing shows how much the buffers hold.
+			reader.Reset()
+			return published, min(published, outboxBytes), 0
+		}
 		var patience time.Duration
 		if attempt > 1 && published <= outboxMost && published+round > outboxMost {
 			patience = afterLeaving(t) // the list may be late (P-11)

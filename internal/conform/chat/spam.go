@@ -259,12 +259,14 @@ func spamBlockEnds(t *conform.ServerT) {
 	}
 }
 
-// refusesOneMore fails the check if an eleventh message from p begins no block, or one that is too
-// long. began is a time before the first of the ten. Other checks judge the words of the refusal.
+// refusesOneMore fails the check if an eleventh message from p begins no block, or one of another
+// length. began is a time before the first of the ten. Other checks judge the words of the refusal.
 func refusesOneMore(t *conform.ServerT, p *conform.Peer, began time.Time) {
 	p.Send("msg " + t.Text("one too many"))
 	got := p.Expect(conform.Want{Says: "an answer to the eleventh message", Is: func(string) bool { return true }})
-	if !isMessageError(got) && time.Since(began) < time.Second || isRefusal(got, roundedUp(t.SpamBlock())+1, math.MaxInt) {
+	seconds := roundedUp(t.SpamBlock())
+	otherLength := isRefusal(got, 0, seconds-2) || isRefusal(got, seconds+1, math.MaxInt) // another check judges the rounding
+	if !isMessageError(got) && time.Since(began) < time.Second || otherLength {
 		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+refusal(t).Says, "it was %s", conform.Quote(got+"\n"))
 	}
 	if isMessageError(got) {
@@ -418,14 +420,17 @@ func sendAll(t *conform.ServerT, p *conform.Peer, lines []string) iter.Seq[int] 
 }
 
 func spamCountsDelivered(t *conform.ServerT) {
-	t.Note("Private messages that have a recipient count too, and a refused one does not reach it.")
+	t.Note("Private messages that have a recipient count too, and a refused one does not reach it. A command between them changes nothing.")
 	bob, carol := t.Login("bob"), t.Login("carol")
 	bob.PassOver(isMessage)
 	refused, began := t.Text("one too many"), time.Now()
-	lines := append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), privmsg(carol.Name, refused))
+	lines := append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), "help", privmsg(carol.Name, refused))
 	for i := range sendAll(t, bob, lines) {
-		if i < rate {
+		switch {
+		case i < rate:
 			bob.Expect(msgok)
+		case i == rate:
+			answer(t, bob)
 		}
 	}
 	got := answer(t, bob)
@@ -436,6 +441,17 @@ func spamCountsDelivered(t *conform.ServerT) {
 	}
 	if want := refusal(t); !want.Is(got) {
 		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+want.Says, "it was %s", conform.Quote(got+"\n"))
+	}
+	t.Note("The block holds for private messages too, also after another command.")
+	bob.Send("help")
+	answer(t, bob)
+	bob.Send(privmsg(carol.Name, refused))
+	if got = answer(t, bob); time.Since(began) >= t.SpamBlock() {
+		carol.Ignore()
+		return
+	}
+	if want := refusal(t); !want.Is(got) {
+		t.Fail(conform.WrongLine, want.Says, "bob got %s", conform.Quote(got+"\n"))
 	}
 	for _, line := range hears(t, carol) {
 		if strings.HasSuffix(line, refused) {

@@ -54,8 +54,8 @@ const (
 func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 	t.Helper()
 	opts.Dialect, opts.SpamBlock = conform.DialectParley, cmp.Or(opts.SpamBlock, spamBlock)
-	if m.Name == "rounds-to-nearest" {
-		opts.SpamBlock = 10 * time.Second // in the last quarter of a short block, every rounding gives 1
+	if m.Name == "rounds-to-nearest" || m.Name == "blocks-again-for-less" {
+		opts.SpamBlock = 10 * time.Second // whole seconds hide these mistakes in a short block
 	}
 	if m.IsServer() {
 		server, err := m.Start(t.Context(), "127.0.0.1:0", zoo.Options{SpamBlock: opts.SpamBlock})

@@ -169,6 +169,9 @@ func (c *chat) join(conn net.Conn) *member {
 	if c.has("counts-half-a-second") {
 		m.spam.within /= 2
 	}
+	if tcp, ok := conn.(*net.TCPConn); ok && c.has("busy-at-256-kib") {
+		_ = tcp.SetWriteBuffer(64 << 10) // the usual megabytes hide the mistake
+	}
 	for m.name == "" || c.find(m.name) != nil {
 		c.given++
 		m.name = "Anonymous" + strconv.Itoa(c.given)

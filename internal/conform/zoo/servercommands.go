@@ -38,6 +38,12 @@ func (c *chat) run(m *member, line string) string {
 	case "users":
 		return c.users()
 	case "help":
+		if c.has("help-resets-the-count") {
+			m.spam.times = nil
+		}
+		if c.has("help-ends-the-block") {
+			m.spam.until = time.Time{}
+		}
 		return c.help()
 	case "joke":
 		return c.joke(m)

@@ -72,6 +72,8 @@ func (c *chat) privmsg(m *member, arg string) string {
 		return "msgerr no user is called " + name
 	case to == nil:
 		return "msgerr incorrect recipient"
+	case c.has("busy-at-256-kib") && to.out.waiting() > maxOthersWaiting/4:
+		return "msgerr recipient busy"
 	case c.has("private-to-everybody"):
 		c.publish(m, "privmsg "+sender+" "+c.clean(text))
 		return "msgok 1"
@@ -346,6 +348,8 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 	case c.has("hangs-at-spam"):
 		m.lost = true
 		return true, silence
+	case c.has("blocks-again-for-less") && begins:
+		m.spam.block = time.Second
 	case c.has("blocks-for-ever"):
 		m.spam.until, left = time.Now().Add(time.Hour), m.spam.block
 	case c.has("prolongs-the-block"):

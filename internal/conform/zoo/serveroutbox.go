@@ -73,6 +73,13 @@ func (o *outbox) count(p part, sign int) {
 	}
 }
 
+// waiting returns the bytes of other members' messages that are not sent yet.
+func (o *outbox) waiting() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.others
+}
+
 // awaitRoom waits until there is space for another answer.
 func (o *outbox) awaitRoom() {
 	o.mu.Lock()
