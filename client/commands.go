@@ -22,7 +22,7 @@ func (c *Client) Say(ctx context.Context, text string) (recipients int, err erro
 }
 
 // Whisper sends a private message (P-51). The server may refuse it with
-// [ErrUnauthorized] before a login, [ErrNoRecipient] or [ErrSpam].
+// [ErrUnauthorized] before a login, [ErrNoRecipient], [ErrBusy] or [ErrSpam].
 func (c *Client) Whisper(ctx context.Context, name, text string) error {
 	_, err := c.do(ctx, proto.Command{Verb: proto.Privmsg, Name: []byte(name), Text: []byte(text)})
 	return err

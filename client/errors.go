@@ -17,6 +17,7 @@ var (
 	ErrNotNow       = errors.New("not possible at the moment")   // P-27
 	ErrUnauthorized = errors.New("login needed")                 // P-52
 	ErrNoRecipient  = errors.New("nobody has this name")         // P-52
+	ErrBusy         = errors.New("the recipient is busy")        // P-71; try again later
 	ErrSpam         = errors.New("too many messages")            // P-61, see Refused.RetryAfter
 	ErrUnsupported  = errors.New("command not supported")        // P-30
 	ErrLineTooLong  = errors.New("line too long for the server") // P-8
@@ -31,6 +32,7 @@ var refusals = map[string]error{
 	proto.LoginNotNow:     ErrNotNow,
 	proto.MsgUnauthorized: ErrUnauthorized,
 	proto.MsgNoRecipient:  ErrNoRecipient,
+	proto.MsgBusy:         ErrBusy,
 	proto.CmdUnsupported:  ErrUnsupported,
 	proto.CmdLineTooLong:  ErrLineTooLong,
 	proto.CmdServerFull:   ErrServerFull,

@@ -11,6 +11,7 @@ const (
 	ModeOK          = "modeok\n"
 	MsgUnauthorized = "msgerr unauthorized\n"
 	MsgNoRecipient  = "msgerr incorrect recipient\n"
+	MsgBusy         = "msgerr recipient busy\n"
 	CmdUnsupported  = "cmderr command not supported\n"
 	CmdLineTooLong  = "cmderr line too long\n"
 	CmdServerFull   = "cmderr server full\n"

@@ -130,14 +130,18 @@ func (e *ear) leave() {
 	e.in = nil
 }
 
-func (e *ear) Deliver(b *hub.Block) {
+func (e *ear) Deliver(b *hub.Block) (refused bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if strings.HasSuffix(string(b.Wire()), " refuse this\n") {
+		return true
+	}
 	e.wires = append(e.wires, b.Wire())
 	for _, l := range b.Lines() {
 		e.heard = append(e.heard, strings.TrimSuffix(string(l.Bytes), "\n"))
 	}
 	e.tell()
+	return false
 }
 
 func (e *ear) tell() {

@@ -43,8 +43,8 @@ type privateMessage struct {
 	Sent time.Duration
 }
 
-// Whisper delivers b to the connection called name, on any node (P-51). The only error is
-// [hub.ErrNoRecipient]; it also stands for a missing answer.
+// Whisper delivers b to the connection called name, on any node (P-51). The error is [hub.ErrBusy] or
+// [hub.ErrNoRecipient], which also stands for a missing answer.
 //
 // If too much is on its way to this recipient, or to other nodes, b waits for its turn. So a busy
 // recipient delays nobody else. [Room.Drop] can still free a message that waits (P-74).
@@ -78,7 +78,7 @@ func (r *Room) Whisper(from *hub.Member, name string, b *hub.Block, reply func(e
 }
 
 // whisperInTurn is whisper for a message that may have waited. If its recipient has come to this
-// node meanwhile, all such messages would follow at once, and make it a slow reader (P-71b).
+// node meanwhile, all such messages would follow at once, and many would be refused (P-71e).
 func (r *Room) whisperInTurn(name string, b *hub.Block, reply func(error)) {
 	l := r.live()
 	if l == nil || !r.hub.Has(name) {
@@ -99,7 +99,7 @@ func (r *Room) whisperInTurn(name string, b *hub.Block, reply func(error)) {
 func (r *Room) whisper(name string, b *hub.Block, settled bool, reply func(error)) {
 	b.Place(r.history.Time())
 	l := r.live()
-	if err := r.hub.Whisper(name, b); err == nil || l == nil {
+	if err := r.hub.Whisper(name, b); !errors.Is(err, hub.ErrNoRecipient) || l == nil {
 		reply(err)
 		return
 	}
@@ -123,19 +123,18 @@ func (r *Room) whisper(name string, b *hub.Block, settled bool, reply func(error
 				return
 			}
 			r.opts.Do(func() {
-				if err != nil {
-					reply(hub.ErrNoRecipient)
-					return
+				if err != nil && !errors.Is(err, hub.ErrBusy) {
+					err = hub.ErrNoRecipient
 				}
 				b.Place(proto.Stamp{Time: delivered})
-				reply(nil)
+				reply(err)
 			})
 		})
 	}
 }
 
 // send asks another node to deliver a private message, and returns the time of delivery. The
-// error is [ErrNobody] if nobody has the name there.
+// error is [ErrNobody] if nobody has the name there, and [hub.ErrBusy] if the recipient refuses it.
 func (l *link) send(to identity, sent privateMessage) (delivered string, err error) {
 	stats := &l.room.Stats
 	stats.Private.Add(1)
@@ -149,6 +148,8 @@ func (l *link) send(to identity, sent privateMessage) (delivered string, err err
 	switch {
 	case delivered == nobody:
 		return "", ErrNobody
+	case delivered == busy:
+		return "", hub.ErrBusy
 	case err == nil: // the time goes to the sender, and anybody who can write to NATS may have answered
 		if at, _ := time.Parse(proto.TimeLayout, delivered); at.Format(proto.TimeLayout) != delivered {
 			stats.Invalid.Add(1)
@@ -160,8 +161,11 @@ func (l *link) send(to identity, sent privateMessage) (delivered string, err err
 	return delivered, err
 }
 
-// nobody is the answer if nobody has the name. Otherwise it is the time of delivery.
-const nobody = "nobody"
+// The answers of the recipient's node, other than the time of delivery.
+const (
+	nobody = "nobody" // has the name
+	busy   = "busy"   // P-71e
+)
 
 // receive delivers a private message from another node to one of our members.
 func (l *link) receive(question string) (answer string) {
@@ -180,9 +184,16 @@ func (l *link) receive(question string) (answer string) {
 		}
 		b := hub.NewBlock([]byte(got.Line), 1)
 		b.Place(r.history.Time())
-		answer = b.Stamp(0).Time
-		at, _ := l.presence.find(got.To)
-		if inherited := at != nil && got.Conn != 0 && at.Conn != got.Conn; inherited || r.hub.Whisper(got.To, b) != nil {
+		err := hub.ErrNoRecipient
+		if at, _ := l.presence.find(got.To); at == nil || got.Conn == 0 || at.Conn == got.Conn {
+			err = r.hub.Whisper(got.To, b)
+		}
+		switch {
+		case err == nil:
+			answer = b.Stamp(0).Time
+		case errors.Is(err, hub.ErrBusy):
+			answer = busy
+		default:
 			answer = nobody
 		}
 		return len(got.Line)

@@ -35,6 +35,22 @@ func TestForgedTimeOfDelivery(t *testing.T) {
 	}
 }
 
+// Rules: P-71
+func TestBusyRecipient(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Log: slog.New(slog.DiscardHandler)}
+	one, two := open(t, nats, opts), open(t, nats, opts)
+	sender := join(t, one)
+	for where, to := range map[string]*ear{"here": join(t, one), "on another node": join(t, two)} {
+		if err := sender.whispers(to.name, "refuse this"); !errors.Is(err, hub.ErrBusy) {
+			t.Errorf("%s: got %v", where, err)
+		}
+	}
+	if n := one.Stats.Private.Load(); n != 1 {
+		t.Errorf("%d requests to other nodes, want 1", n)
+	}
+}
+
 // late holds requests of other nodes until its gate opens, except those that say "quick".
 type late struct {
 	cluster.NATS

@@ -14,6 +14,7 @@ import (
 var (
 	ErrNameTaken   = errors.New("name is in use")       // P-24
 	ErrNoRecipient = errors.New("nobody has that name") // P-52
+	ErrBusy        = errors.New("recipient is busy")    // P-71e
 
 	// ErrNamesUnavailable is returned only where several servers share the names
 	// (P-27).
@@ -21,10 +22,11 @@ var (
 )
 
 // Recipient receives messages. Deliver queues a block and returns, whatever the state
-// of the peer (P-71); it may make the member leave. NameLost ends a peer whose name now
-// belongs to somebody else, which happens only where several servers share the names.
+// of the peer (P-71); it may make the member leave. It can refuse only a private message.
+// NameLost ends a peer whose name now belongs to somebody else, which happens only where
+// several servers share the names.
 type Recipient interface {
-	Deliver(b *Block)
+	Deliver(b *Block) (refused bool)
 	NameLost()
 }
 
@@ -141,14 +143,15 @@ func (h *Hub) Publish(from *Member, b *Block) (n int) {
 }
 
 // Whisper delivers b to the member called name, who may be the sender (P-52). The
-// block's time must be set. The only error is [ErrNoRecipient].
+// block's time must be set. The error is [ErrNoRecipient] or [ErrBusy].
 func (h *Hub) Whisper(name string, b *Block) error {
 	m := h.names[name]
 	if m == nil || m.deaf {
 		return ErrNoRecipient
 	}
-	b.alone = true
-	m.to.Deliver(b)
+	if b.alone = true; m.to.Deliver(b) {
+		return ErrBusy
+	}
 	return nil
 }
 

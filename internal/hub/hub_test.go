@@ -16,9 +16,10 @@ type ear struct {
 	lines []hub.Line
 }
 
-func (e *ear) Deliver(b *hub.Block) {
+func (e *ear) Deliver(b *hub.Block) (refused bool) {
 	e.heard.Write(b.Wire())
 	e.lines = append(e.lines, b.Lines()...)
+	return false
 }
 
 func (e *ear) NameLost() {}
@@ -158,9 +159,9 @@ type leaver struct {
 	in  *hub.Member
 }
 
-func (l *leaver) Deliver(b *hub.Block) {
-	l.ear.Deliver(b)
+func (l *leaver) Deliver(b *hub.Block) (refused bool) {
 	l.hub.Leave(l.in)
+	return l.ear.Deliver(b)
 }
 
 // Members that leave during a delivery change nothing for the others.
@@ -192,8 +193,8 @@ func TestLeaveWhilePublishing(t *testing.T) {
 
 type deaf struct{ n int }
 
-func (d *deaf) Deliver(*hub.Block) { d.n++ }
-func (d *deaf) NameLost()          {}
+func (d *deaf) Deliver(*hub.Block) bool { d.n++; return false }
+func (d *deaf) NameLost()               {}
 
 func BenchmarkPublish(b *testing.B) {
 	for _, n := range []int{10, 1000} {

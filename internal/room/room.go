@@ -107,12 +107,13 @@ func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
 // Deliver and NameLost implement [hub.Recipient].
 
 // Deliver queues a block of messages.
-func (m *Member) Deliver(b *hub.Block) {
-	if m.Session.Deliver(m.out.Now(), b); b.Private() {
+func (m *Member) Deliver(b *hub.Block) (refused bool) {
+	if refused = m.Session.Deliver(m.out.Now(), b); b.Private() {
 		m.conn.Urge()
 	} else {
 		m.conn.Touch()
 	}
+	return refused
 }
 
 // NameLost ends the session: its name now belongs to another member. Lines that wait have no

@@ -246,6 +246,9 @@ func (s *Session) privmsg(now time.Time, c proto.Command) Answer {
 
 func (s *Session) whispered(b *hub.Block, err error) {
 	switch {
+	case errors.Is(err, hub.ErrBusy):
+		s.Reply(proto.MsgBusy)
+		return
 	case err != nil:
 		s.Reply(proto.MsgNoRecipient)
 		return

@@ -70,8 +70,8 @@ func (s *Session) Init(now time.Time, room Room, opts *Options, stats *Stats) {
 func (s *Session) Name() string { return s.name }
 
 // Deliver queues a block, or stores it in the inbox. Blocks arrive in the order of
-// P-81.
-func (s *Session) Deliver(now time.Time, b *hub.Block) {
+// P-81. It refuses a private message if too many of those wait.
+func (s *Session) Deliver(now time.Time, b *hub.Block) (refused bool) {
 	switch {
 	case s.state >= Draining || s.broken:
 	case s.inSync:
@@ -83,9 +83,10 @@ func (s *Session) Deliver(now time.Time, b *hub.Block) {
 		}
 		s.aside = s.inbox.size()
 	default:
-		s.queue(now, b)
+		refused = s.queue(now, b)
 	}
 	s.account()
+	return refused
 }
 
 func (s *Session) trimInbox(size int) (dropped int) {
@@ -97,23 +98,25 @@ func (s *Session) trimInbox(size int) (dropped int) {
 	return dropped
 }
 
-// queue adds a block to the outbox, or ends the session if the peer reads too slowly
-// (P-71b).
-func (s *Session) queue(now time.Time, b *hub.Block) {
-	wire := b.Wire()
+// queue adds a block to the outbox. Too many public messages end the session (P-71b). Private ones
+// are refused instead, or anybody could disconnect a peer of their choice (P-71e).
+func (s *Session) queue(now time.Time, b *hub.Block) (refused bool) {
+	e := entry{bytes: b.Wire(), kind: foreign}
 	if s.stamped {
-		wire = b.Stamped()
+		e.bytes = b.Stamped()
 	}
-	if s.out.places == 0 && s.out.unread()+len(wire) > s.limits.OutboxLimit {
+	switch room := s.limits.OutboxLimit - len(e.bytes); {
+	case b.Private() && s.out.private > room:
+		return true
+	case b.Private():
+		e.kind, e.own = private, int32(cap(e.bytes))
+	case s.out.places == 0 && s.out.unread() > room:
 		s.Disconnect(now)
-		return
+		return false
 	}
-	s.delivered += len(wire)
-	e := entry{bytes: wire, kind: foreign}
-	if b.Private() {
-		e.own = int32(cap(wire))
-	}
+	s.delivered += len(e.bytes)
 	s.out.push(e, s.limits)
+	return false
 }
 
 // Committed reports whether this session's block with this first ID is on disk.

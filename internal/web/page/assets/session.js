@@ -22,6 +22,7 @@ const refusedPause = 2000;
 const reasons = {
   unauthorized: "not sent: log in to send private messages",
   "incorrect recipient": "not sent: nobody has this name now",
+  "recipient busy": "not sent: the recipient is busy, try again later",
   "line too long": "not sent: too long",
 };
 
