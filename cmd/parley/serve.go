@@ -110,7 +110,7 @@ func (f *serveFlags) clientLimits(flags *pflag.FlagSet) {
 	flags.Var(&f.maxLine, "max-line", "maximum length of a line from a client")
 	flags.IntVar(&o.InboxLimit, "inbox-limit", o.InboxLimit, "maximum number of messages in an inbox")
 	flags.Var(&f.inboxBytes, "inbox-bytes", "maximum size of an inbox")
-	flags.Var(&f.outboxLimit, "outbox-limit", "maximum unsent public messages for a slow reader, and as many private ones")
+	flags.Var(&f.outboxLimit, "outbox-limit", "maximum unsent data for a client that reads slowly")
 }
 
 func (f *serveFlags) serverLimits(flags *pflag.FlagSet) {

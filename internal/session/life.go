@@ -260,7 +260,7 @@ func (l *Life) Wrote(now time.Time, n int) {
 // wait.
 func (l *Life) resume(now time.Time) {
 	switch {
-	case l.state == Full && !l.out.full():
+	case l.state == Full && l.out.waiting <= backlog:
 		l.state = Open
 		l.listen(now) // the timeout did not run while the peer was slow
 	case l.state == Draining:
@@ -346,7 +346,7 @@ func (l *Life) Waiting() []byte {
 // Proceed handles received lines until one has to wait.
 func (l *Life) Proceed(now time.Time) {
 	for l.state == Open {
-		if l.out.full() && l.lines.HasLine() {
+		if l.out.waiting > backlog && l.lines.HasLine() {
 			l.full(now)
 			break
 		}

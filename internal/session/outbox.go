@@ -13,11 +13,11 @@ type outbox struct {
 	queue   fifo[entry]
 	sent    int // bytes of the oldest entry that are sent
 	waiting int // unsent bytes in queue
-	foreign int // bytes of public messages, except those behind a place
-	private int // bytes of private messages
+	foreign int // unsent bytes of messages, except those behind a place
 	places  int // places of answers that are not known yet
 	held    int // bytes of memory held for this peer alone (P-74)
 	dropped bool
+	busy    bool // see isBusy
 	heard   bool // a public message has come since hearNoMore
 }
 
@@ -35,9 +35,8 @@ type entryKind uint8
 
 const (
 	answer  entryKind = iota // to this peer
-	foreign                  // public messages
-	behind                   // the same behind a place, so even a fast peer cannot read them yet
-	private                  // a private message
+	foreign                  // a message
+	behind                   // a message behind a place, which even a fast peer cannot read yet
 	lent                     // an answer whose memory returns to the limits
 	shared                   // an answer that other outboxes may hold too
 )
@@ -75,7 +74,7 @@ func (p *promise) appendAnswer(dst []byte, stored bool) []byte {
 func owned(lines []byte) entry { return entry{bytes: lines, own: int32(cap(lines))} }
 
 func (o *outbox) push(e entry, l *Limits) {
-	if e.public = e.kind == foreign; e.public && o.places > 0 {
+	if e.public = e.kind == foreign && e.own == 0; e.kind == foreign && o.places > 0 {
 		e.kind, e.own = behind, int32(len(e.bytes))
 	}
 	if o.dropped || o.lengthen(e) {
@@ -93,8 +92,6 @@ func (o *outbox) push(e entry, l *Limits) {
 	switch e.kind {
 	case foreign:
 		o.foreign += len(e.bytes)
-	case private:
-		o.private += len(e.bytes)
 	case shared:
 		l.Memory.share(e.bytes)
 	case answer, behind, lent:
@@ -222,15 +219,13 @@ func (o *outbox) took(n int, l *Limits) {
 		if e.kind == foreign {
 			o.foreign -= len(e.bytes)
 		}
-		if e.kind == private {
-			o.private -= len(e.bytes)
-		}
 		o.held -= int(e.own)
 		e.release(l)
 		before := o.queue.size()
 		o.queue.pop()
 		o.held += o.queue.size() - before
 	}
+	o.busy = o.busy && o.unread() > backlog/2
 }
 
 // release returns the memory of an entry.
@@ -240,11 +235,11 @@ func (e *entry) release(l *Limits) {
 		l.giveBack(e.bytes)
 	case shared:
 		l.Memory.unshare(e.bytes)
-	case answer, foreign, behind, private:
+	case answer, foreign, behind:
 	}
 }
 
-// unread returns the bytes of public messages that could be sent but are not (P-71b).
+// unread returns the bytes of messages that could be sent but are not (P-71b).
 func (o *outbox) unread() int {
 	if o.sent > 0 && o.queue.oldest().kind == foreign {
 		return o.foreign - o.sent
@@ -252,9 +247,15 @@ func (o *outbox) unread() int {
 	return o.foreign
 }
 
-// full reports whether the peer's commands have to wait (P-71a). Private messages do not count, or
-// a flood of them would silence the peer.
-func (o *outbox) full() bool { return o.waiting-o.private > backlog }
+// burst is how many bytes of messages can wait even for a fast peer, between two writes of the driver.
+const burst = 256 << 10
+
+// isBusy reports whether private messages are refused (P-71e). That lasts until the peer's commands
+// have had time to run, or a flood would silence it (P-71a).
+func (o *outbox) isBusy(l *Limits) bool {
+	o.busy = o.busy || o.unread() > max(l.OutboxLimit/4, burst)
+	return o.busy
+}
 
 func (o *outbox) empty() bool { return o.queue.len() == 0 }
 

@@ -258,7 +258,7 @@ func TestRepeatedSyncIsLinear(t *testing.T) {
 	o.push(entry{bytes: line, kind: foreign}, nil)
 	end := time.Now().Add(30 * time.Second)
 	for i := range 500_000 {
-		o.push(entry{bytes: line, kind: private, own: 1}, nil) // to itself
+		o.push(entry{bytes: line, kind: foreign, own: 1}, nil) // a private message to itself
 		if o.hearNoMore(false, nil); time.Now().After(end) {
 			t.Fatalf("only %d times in 30 s", i)
 		}

@@ -70,7 +70,7 @@ func (s *Session) Init(now time.Time, room Room, opts *Options, stats *Stats) {
 func (s *Session) Name() string { return s.name }
 
 // Deliver queues a block, or stores it in the inbox. Blocks arrive in the order of
-// P-81. It refuses a private message if too many of those wait.
+// P-81. It refuses a private message if the peer is far behind.
 func (s *Session) Deliver(now time.Time, b *hub.Block) (refused bool) {
 	switch {
 	case s.state >= Draining || s.broken:
@@ -82,11 +82,13 @@ func (s *Session) Deliver(now time.Time, b *hub.Block) (refused bool) {
 			s.stats.InboxDrops.Add(uint64(dropped))
 		}
 		s.aside = s.inbox.size()
+	case b.Private() && s.out.isBusy(s.limits):
+		return true
 	default:
-		refused = s.queue(now, b)
+		s.queue(now, b)
 	}
 	s.account()
-	return refused
+	return false
 }
 
 func (s *Session) trimInbox(size int) (dropped int) {
@@ -98,25 +100,23 @@ func (s *Session) trimInbox(size int) (dropped int) {
 	return dropped
 }
 
-// queue adds a block to the outbox. Too many public messages end the session (P-71b). Private ones
-// are refused instead, or anybody could disconnect a peer of their choice (P-71e).
-func (s *Session) queue(now time.Time, b *hub.Block) (refused bool) {
-	e := entry{bytes: b.Wire(), kind: foreign}
+// queue adds a block to the outbox, or ends the session if the peer reads too slowly
+// (P-71b).
+func (s *Session) queue(now time.Time, b *hub.Block) {
+	wire := b.Wire()
 	if s.stamped {
-		e.bytes = b.Stamped()
+		wire = b.Stamped()
 	}
-	switch room := s.limits.OutboxLimit - len(e.bytes); {
-	case b.Private() && s.out.private > room:
-		return true
-	case b.Private():
-		e.kind, e.own = private, int32(cap(e.bytes))
-	case s.out.places == 0 && s.out.unread() > room:
+	if s.out.places == 0 && s.out.unread()+len(wire) > s.limits.OutboxLimit {
 		s.Disconnect(now)
-		return false
+		return
 	}
-	s.delivered += len(e.bytes)
+	s.delivered += len(wire)
+	e := entry{bytes: wire, kind: foreign}
+	if b.Private() {
+		e.own = int32(cap(wire))
+	}
 	s.out.push(e, s.limits)
-	return false
 }
 
 // Committed reports whether this session's block with this first ID is on disk.

@@ -50,7 +50,7 @@ var numbers = []*conform.Check{
 	},
 	{
 		ID: "outbox-limit", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
-		Title:      "The server stores 1 MiB of messages for a client that does not read, neither much less nor much more",
+		Title:      "A client is disconnected when about 1 MiB of messages waits for it, unless the server refuses private ones",
 		Hint:       "Count the bytes of the public and private messages in each client's queue, not their number. A timeout alone does not limit them.",
 		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient"},
 		TestServer: outboxLimit,
@@ -275,6 +275,7 @@ func letsAll(t *conform.ServerT, p *conform.Peer, n int) {
 // The limits of a client that does not read (P-71).
 const (
 	outboxBytes = 1 << 20
+	busyBytes   = 256 << 10
 	stalling    = 10 * time.Second
 
 	// A measurement may be this far from outboxBytes. The upper margin covers the buffers of
@@ -310,27 +311,30 @@ type speak func(round int, reader *conform.Peer) (busy bool)
 // limitsOutbox checks the limit with one kind of messages.
 func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send speak) {
 	wrong := t.InTime(func(attempt int) string {
-		published, stored, stalled := overflow(t, alice, kind, attempt, send)
+		published, stored, stalled, busy := overflow(t, alice, kind, attempt, send)
 		switch {
+		case busy && published < busyBytes:
+			return fmt.Sprintf("it was busy after %d KiB", published>>10)
+		case busy: // no message is lost, so nothing shows how much the server has stored
 		case outboxBytes <= published && published <= outboxMost, outboxLeast <= stored && stored <= outboxMost:
 		case stalled >= stalling && stored < outboxLeast:
 			t.Note("That took so long that the server may have disconnected it for its silence.")
 		case stored > outboxMost:
 			return fmt.Sprintf("the server stored about %d KiB for it, or more", stored>>10)
 		default:
-			return fmt.Sprintf("it was gone or busy after %d KiB, and the server had stored only about %d KiB of them", published>>10, stored>>10)
+			return fmt.Sprintf("it was gone after %d KiB, and the server had stored only about %d KiB of them", published>>10, stored>>10)
 		}
 		return ""
 	})
 	if wrong != "" {
-		t.Fail(conform.WrongLine, "a limit of 1 MiB for "+kind+" messages that wait for a client", "%s", wrong)
+		t.Fail(conform.WrongLine, "a client to be disconnected if 1 MiB of "+kind+" messages waits for it, and not to be busy below 256 KiB", "%s", wrong)
 	}
 }
 
 // overflow publishes until a client that does not read is gone or busy, or until the flood ends. It
 // returns the bytes published, and those that the server has stored. For at most stalled, the
 // buffers on the way were full.
-func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, stored int, stalled time.Duration) {
+func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, stored int, stalled time.Duration, busy bool) {
 	const round = 10 * floodLine // the bytes of one speaker
 	var began []time.Time        // of each round
 	reader := unread(t, fmt.Sprint(kind, attempt), nil, alice)
@@ -339,11 +343,9 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 	t.Note("The client %s reads nothing. Others send %s messages of %d bytes until it is not in the list.", reader.Who, kind, floodLine)
 	for range t.AllOf(floodSpeakers, "speakers") {
 		began = append(began, time.Now())
-		busy := send(published/round, reader)
+		busy = send(published/round, reader)
 		if published += round; busy {
-			// The reader will get all that was accepted, so nothing shows how much the buffers hold.
-			reader.Reset()
-			return published, min(published, outboxBytes), 0
+			break
 		}
 		var patience time.Duration
 		if attempt > 1 && published <= outboxMost && published+round > outboxMost {
@@ -356,12 +358,12 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 				for line := range reader.Lines(t.Timeout()) {
 					arrived += len(line) + 1
 				}
-				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)])
+				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)]), false
 			}
 		}
 	}
 	reader.Reset()
-	return published, published, 0
+	return published, published, 0, busy
 }
 
 // writeTimeout fills the buffers with a client's own answers, which P-71(b) does not count. So the

@@ -390,10 +390,13 @@ func spamCountsMessages(t *conform.ServerT) {
 	alice.ExpectLine("loginok")
 	t.Note("Five private messages to unknown recipients and five public ones count. The next message is the eleventh.")
 	lines := slices.Repeat([]string{privmsg(nobody, t.Text("hi")), "msg " + t.Text("hi")}, rate/2+1)
+	began := time.Now()
 	for i := range sendAll(t, alice, lines) {
 		want := refusal(t)
 		if i < rate {
 			want = []conform.Want{conform.Exactly(incorrectRecipient), msgok}[i%2]
+		} else if t.Learned("privmsg-delivered") == noAnswer && time.Since(began) >= time.Second*9/10 {
+			t.Skip("without `msgok`, eleven messages take about a second, so that they may not be spam")
 		}
 		alice.Expect(want)
 	}

@@ -169,8 +169,8 @@ func (c *chat) join(conn net.Conn) *member {
 	if c.has("counts-half-a-second") {
 		m.spam.within /= 2
 	}
-	if tcp, ok := conn.(*net.TCPConn); ok && c.has("busy-at-256-kib") {
-		_ = tcp.SetWriteBuffer(64 << 10) // the usual megabytes hide the mistake
+	if tcp, ok := conn.(*net.TCPConn); ok && c.has("busy-at-once") {
+		_ = tcp.SetWriteBuffer(4 << 10) // the usual megabytes hide the mistake
 	}
 	for m.name == "" || c.find(m.name) != nil {
 		c.given++

@@ -72,7 +72,7 @@ func (c *chat) privmsg(m *member, arg string) string {
 		return "msgerr no user is called " + name
 	case to == nil:
 		return "msgerr incorrect recipient"
-	case c.has("busy-at-256-kib") && to.out.waiting() > maxOthersWaiting/4:
+	case c.has("busy-at-once") && to.out.waiting() > maxAnswersWaiting/2:
 		return "msgerr recipient busy"
 	case c.has("private-to-everybody"):
 		c.publish(m, "privmsg "+sender+" "+c.clean(text))
