@@ -120,6 +120,7 @@ func (f *serveFlags) serverLimits(flags *pflag.FlagSet) {
 	flags.IntVar(&o.MaxConnsPerIP, "max-conns-per-ip", o.MaxConnsPerIP, "maximum connections from one address; 0 means no limit")
 	flags.IntVar(&o.ConnectRate, "connect-rate", 0, "new connections per second and address; 0 means no limit")
 	flags.IntVar(&o.RequestRate, "request-rate", 0, "logins and queries per second and address; 0 means no limit")
+	flags.Var((*size)(&o.TextRate), "text-rate", "bytes of messages per second and address; 0 means no limit")
 	flags.Var(&o.Exempt, "exempt", "networks without limits per address, such as a campus NAT")
 }
 

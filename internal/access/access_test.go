@@ -49,15 +49,18 @@ func TestBudgets(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		got := 0
-		for got < 100 && b.Take(now, ip(step.from), 2) {
+		for got < 100 && b.Take(now, ip(step.from), 1, 2) {
 			got++
 		}
 		if got != step.want {
 			t.Errorf("step %d: %d are allowed, want %d", i, got, step.want)
 		}
 	}
+	if large := ip("192.0.2.1"); !b.Take(now, large, 1000, 2) || b.Take(now, large, 1, 2) || !b.Take(now.Add(burst), large, 20, 2) {
+		t.Error("more than the whole budget does not cost just that")
+	}
 	for i, from := 0, ip("10.0.0.0"); i < 3*maxSources; i, from = i+1, from.Next() {
-		b.Take(now, from, 2)
+		b.Take(now, from, 1, 2)
 	}
 	if n := len(b.young) + len(b.old); n > 2*maxSources {
 		t.Errorf("%d addresses are stored", n)

@@ -20,9 +20,9 @@ type Budgets struct {
 	born       time.Time // of young
 }
 
-// Take reports whether ip may act once more at rate times a second, and counts it if so.
-// Rate 0 is no limit.
-func (b *Budgets) Take(now time.Time, ip netip.Addr, rate int) bool {
+// Take reports whether ip may spend n more of rate units a second, and counts them if so. More than
+// the whole budget costs just that. Rate 0 is no limit.
+func (b *Budgets) Take(now time.Time, ip netip.Addr, n, rate int) bool {
 	if rate == 0 {
 		return true
 	}
@@ -34,7 +34,7 @@ func (b *Budgets) Take(now time.Time, ip netip.Addr, rate int) bool {
 	if !ok {
 		whole = b.old[source]
 	}
-	debt := max(whole.Sub(now), 0) + time.Second/time.Duration(rate)
+	debt := max(whole.Sub(now), 0) + min(time.Duration(n)*time.Second/time.Duration(rate), burst)
 	if debt > burst {
 		return false
 	}

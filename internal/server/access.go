@@ -70,12 +70,22 @@ func (svc *service) phrase(why refusal) refusal {
 
 // Affords implements [session.Guard].
 func (v *visit) Affords(now time.Time) bool {
-	s := v.svc.server
-	if s.gate.affords(now, v.remote.Addr()) {
+	return v.counted(v.svc.server.gate.affords(now, v.remote.Addr()), "--request-rate")
+}
+
+// AffordsText implements [session.Guard].
+func (v *visit) AffordsText(now time.Time, size int) bool {
+	return v.counted(v.svc.server.gate.affordsText(now, v.remote.Addr(), size, v.svc.opts.TextRate), "--text-rate")
+}
+
+// counted returns allowed. It counts and logs a refusal because of a flag.
+func (v *visit) counted(allowed bool, flag string) bool {
+	if allowed {
 		return true
 	}
+	s := v.svc.server
 	if total := s.overBudget.Add(1); s.budgetLogged.due() {
-		s.log.Warn("command refused: its address exceeds --request-rate", "remote", v.remote.String(), "refused_so_far", total)
+		s.log.Warn("command refused: its address exceeds "+flag, "remote", v.remote.String(), "refused_so_far", total)
 	}
 	return false
 }

@@ -22,7 +22,7 @@ type Admission struct {
 	MaxConnsPerIP int             // connections from one address (P-72)
 	ConnectRate   int             // new connections per second and address (P-76)
 	RequestRate   int             // costly commands per second and address (P-76)
-	Exempt        access.Networks // these three limits do not apply to them
+	Exempt        access.Networks // the limits for an address do not apply to them
 }
 
 func (a *Admission) allows(ip netip.Addr) bool {
@@ -63,7 +63,7 @@ type gate struct {
 	closing int
 	byIP    map[netip.Prefix]int // sources with at least one connection
 
-	connects, requests access.Budgets
+	connects, requests, texts access.Budgets
 }
 
 func newGate(limit int, rules Admission) *gate {
@@ -88,7 +88,14 @@ func (g *gate) allows(ip netip.Addr) bool {
 func (g *gate) affords(now time.Time, ip netip.Addr) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.rules.Exempt.Contains(ip) || g.requests.Take(now, ip, g.rules.RequestRate)
+	return g.rules.Exempt.Contains(ip) || g.requests.Take(now, ip, 1, g.rules.RequestRate)
+}
+
+// affordsText counts a message of size bytes from ip, and reports whether it may be sent.
+func (g *gate) affordsText(now time.Time, ip netip.Addr, size, rate int) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.rules.Exempt.Contains(ip) || g.texts.Take(now, ip, size, rate)
 }
 
 // place is what one connection occupies at a gate.
@@ -116,7 +123,7 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 		p.limit = total
 	case g.maxOpen > 0 && g.open >= g.maxOpen, guest && g.maxGuests > 0 && g.guests >= g.maxGuests:
 		p.limit = "memory"
-	case limited && !g.connects.Take(time.Now(), ip, g.rules.ConnectRate):
+	case limited && !g.connects.Take(time.Now(), ip, 1, g.rules.ConnectRate):
 		p.limit = "connect_rate"
 	default:
 		p.take()

@@ -66,7 +66,7 @@ func (s *Server) registerSessions(r registry) {
 			func() int { return int(svc.connected.Load()) }, "service", svc.name)
 	}
 	r.counter("parley_connections_refused_total", "Connections refused because of a limit, a list or a ban.", s.refusals.Load)
-	r.counter("parley_requests_refused_total", "Commands refused because of --request-rate.", s.overBudget.Load)
+	r.counter("parley_requests_refused_total", "Commands refused because of --request-rate or --text-rate.", s.overBudget.Load)
 	for _, reason := range session.Reasons() {
 		r.counter("parley_sessions_ended_total", "Ended chat sessions, by reason.", stats.Ended[reason].Load, "reason", reason.String())
 	}

@@ -127,6 +127,30 @@ func TestBudgetsOutlastConnections(t *testing.T) {
 	}
 }
 
+// Public and private messages share one budget, however often their sender connects.
+//
+// Rules: P-76
+func TestTextBudget(t *testing.T) {
+	const tooMany = "cmderr too many requests"
+	opts := options()
+	srv, addrs := start(t, opts)
+	opts.TextRate = 1 // so that no time in this test brings the budget back
+	reload(t, srv, opts)
+	bob := join(t, addrs["chat"])
+	bob.expect("login bob", "loginok")
+	bob.expect("msg hi", "msgok 0")
+	for name, line := range map[string]string{"eve": "msg hi", "mallory": "privmsg bob hi"} {
+		eve := join(t, addrs["chat"])
+		eve.expect("login "+name, "loginok")
+		eve.expect(line, tooMany)
+	}
+	opts.Exempt.Set("127.0.0.1")
+	reload(t, srv, opts)
+	if got := bob.ask("msg hi"); !strings.HasPrefix(got, "msgok") { // and no refused message came before it
+		t.Errorf("from an exempt address: %s", got)
+	}
+}
+
 // Rules: P-75
 func TestReloadReachesSessions(t *testing.T) {
 	opts := options()

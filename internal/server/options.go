@@ -134,6 +134,7 @@ func (o *Options) Validate() error {
 		within("max-conns-per-ip", o.MaxConnsPerIP, 0, maxCount),
 		within("connect-rate", o.ConnectRate, 0, maxSpamRate),
 		within("request-rate", o.RequestRate, 0, maxSpamRate),
+		within("text-rate", o.TextRate, 0, maxBytes),
 		within("spam-block", o.SpamBlock, time.Millisecond, maxDuration),
 		within("idle-timeout", o.IdleTimeout, time.Millisecond, maxDuration),
 		within("write-timeout", o.WriteTimeout, time.Millisecond, maxDuration),

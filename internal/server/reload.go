@@ -11,7 +11,7 @@ import (
 // Reloadable has the names of the options that [Server.Reload] applies.
 var Reloadable = []string{
 	"jokes", "spam-rate", "spam-block", "idle-timeout", "inbox-limit", "inbox-bytes", "access-token",
-	"max-conns", "max-conns-per-ip", "connect-rate", "request-rate", "exempt", "allow", "deny",
+	"max-conns", "max-conns-per-ip", "connect-rate", "request-rate", "text-rate", "exempt", "allow", "deny",
 }
 
 // Reload applies the [Reloadable] options, and reads the certificate's files again. It disconnects
@@ -57,7 +57,7 @@ func (svc *service) reload(opts Options) {
 	}
 	o := &svc.opts
 	o.Jokes, o.Tokens = opts.Jokes, opts.Tokens
-	o.SpamRate, o.SpamBlock = opts.SpamRate, opts.SpamBlock
+	o.SpamRate, o.SpamBlock, o.TextRate = opts.SpamRate, opts.SpamBlock, opts.TextRate
 	o.InboxLimit, o.InboxBytes = opts.InboxLimit, opts.InboxBytes
 	if svc.http == nil {
 		o.IdleTimeout = opts.IdleTimeout

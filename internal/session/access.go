@@ -18,8 +18,19 @@ const (
 type Guard interface {
 	// Affords counts a costly command, and reports whether it may run (P-76).
 	Affords(now time.Time) bool
+	// AffordsText counts a message of size bytes, and reports whether it may be sent (P-76).
+	AffordsText(now time.Time, size int) bool
 	// Banned returns the last line for a peer that asks for a banned name, or nothing (P-75).
 	Banned(now time.Time, name string) (line string)
+}
+
+// overBudget counts a message for the peer's address, and returns the line that refuses it, if any
+// (P-76). It counts the whole line, or many short messages would be free.
+func (s *Session) overBudget(now time.Time, text []byte) string {
+	if s.opts.TextRate == 0 || s.Guard == nil || s.Guard.AffordsText(now, len("msg  \n")+len(s.name)+sentSize(text)) {
+		return ""
+	}
+	return proto.CmdTooManyRequests
 }
 
 // expelIfBanned ends the session if a name is banned, and reports whether it is (P-75).

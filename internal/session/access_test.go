@@ -1,6 +1,8 @@
 package session_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,6 +63,7 @@ func TestSilentWhileAsking(t *testing.T) {
 type bans map[string]string
 
 func (bans) Affords(time.Time) bool                   { return true }
+func (bans) AffordsText(time.Time, int) bool          { return true }
 func (b bans) Banned(_ time.Time, name string) string { return b[name] }
 
 // While a login waits for a cluster, a new ban finds nobody with that name.
@@ -75,4 +78,28 @@ func TestBanDuringLogin(t *testing.T) {
 	p.Replied(r.now, session.Reply{})
 	p.expect("", "cmderr banned")
 	p.ends(session.Lingering, session.Banned)
+}
+
+// scales is a guard that records the sizes of messages, and refuses those of 100 bytes.
+type scales struct {
+	bans
+	sizes []int
+}
+
+func (s *scales) AffordsText(_ time.Time, size int) bool {
+	s.sizes = append(s.sizes, size)
+	return size < 100
+}
+
+// Rules: P-43, P-76
+func TestWhatCountsAsText(t *testing.T) {
+	r, guard := newRoom(t), new(scales)
+	r.opts.TextRate, r.opts.SpamRate = 1, 4
+	p := r.join()
+	p.Guard = guard
+	p.expect("login eve\nmsg hi\nmsg "+strings.Repeat("x", 100)+"\nmsg \xff\nprivmsg bob hi\nmsg spam\n",
+		"loginok", "msgok 0", "cmderr too many requests", "msgok 0", "msgerr incorrect recipient", "msgerr spam, blocked for 10 s")
+	if want := []int{11, 109, 12, 11}; !slices.Equal(guard.sizes, want) {
+		t.Errorf("got %v, want %v", guard.sizes, want)
+	}
 }

@@ -172,7 +172,7 @@ const stampSize = len(" 9007199254740991 ") + proto.TimeLen
 
 // msg implements P-50. The message waits for others that arrived with it.
 func (s *Session) msg(now time.Time, c proto.Command) Answer {
-	if refusal := s.refusal(now, c.Text); refusal != "" {
+	if refusal := s.refusal(now, c); refusal != "" {
 		if s.publish(now) {
 			return say(refusal)
 		}
@@ -231,7 +231,7 @@ func (s *Session) privmsg(now time.Time, c proto.Command) Answer {
 	if !c.Complete() {
 		return say(proto.CmdUnsupported)
 	}
-	if refusal := s.refusal(now, nil); refusal != "" {
+	if refusal := s.refusal(now, c); refusal != "" {
 		return say(refusal)
 	}
 	if !proto.ValidName(c.Name) {
@@ -260,11 +260,22 @@ func (s *Session) whispered(b *hub.Block, err error) {
 	s.stats.Private.Add(1)
 }
 
-// refusal counts a message and returns the line that refuses it, if any (P-60, P-61). public is the
-// text of a public message, else nil.
-func (s *Session) refusal(now time.Time, public []byte) string {
+// refusal counts a message and returns the line that refuses it, if any.
+func (s *Session) refusal(now time.Time, c proto.Command) string {
+	if line := s.asSpam(now, c); line != "" {
+		return line
+	}
+	return s.overBudget(now, c.Text)
+}
+
+// asSpam is refusal for the limit of the connection (P-60, P-61).
+func (s *Session) asSpam(now time.Time, c proto.Command) string {
 	if s.opts.SpamRate == 0 {
 		return ""
+	}
+	var public []byte
+	if c.Verb == proto.Msg {
+		public = c.Text
 	}
 	if s.spam == nil {
 		s.spam = &spamWindow{opts: s.opts}

@@ -18,6 +18,7 @@ type Options struct {
 
 	SpamRate   int           // messages per second; 0 is no limit (P-60)
 	SpamBlock  time.Duration // block duration for senders that exceed it (P-60)
+	TextRate   int           // bytes of messages per second and address, which the Guard counts; 0 is no limit (P-76)
 	InboxLimit int           // messages stored in an inbox (P-54)
 	InboxBytes int           // bytes of messages stored in an inbox (P-54)
 	CanSearch  bool          // the history can be searched

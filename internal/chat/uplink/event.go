@@ -62,7 +62,7 @@ type Gap struct{}
 // Request is a command for the server.
 type Request struct {
 	proto.Command
-	Patient bool // send it again after a spam block (P-61), unless that is longer than the timeout
+	Patient bool // send it again after a spam block within the timeout (P-61), and once after P-76
 }
 
 // Message returns the command that sends text to one user, or to everyone if to is empty.

@@ -26,6 +26,7 @@ const (
 	maxBackoff   = 30 * time.Second
 	pollPeriod   = 5 * time.Second        // servers announce neither joins nor departures (P-14)
 	firstPace    = 105 * time.Millisecond // from an answer to the next message (P-60)
+	refill       = 10 * time.Second       // after it, an address has its whole budget again (P-76)
 	maxPace      = time.Second            // every spam filter allows this pace
 	maxExtra     = 2 * time.Minute        // enough for a block of 1 MiB at 9 KiB/s
 	maxUnread    = 100_000                // messages that wait for the reader of events

@@ -242,6 +242,20 @@ func TestPace(t *testing.T) {
 	})
 }
 
+// Rules: P-76
+func TestWaitsOnceForTheBudget(t *testing.T) {
+	const tooMany, polls = "|cmderr too many requests", "|> users|users ann|> users|users ann"
+	script := greeting + "|> msg a" + tooMany + polls + "|> msg a|msgok 0|> msg b" + tooMany + polls + "|> msg b" + tooMany
+	run(t, []string{script}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, true, "a", "b")
+		for _, want := range []error{nil, client.ErrTooManyRequests} {
+			if err := next[uplink.Answer](t, u).Err; !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		}
+	})
+}
+
 // The inbox ends with its connection. A catch-up has neither its private messages nor the
 // public ones from before an own message.
 //

@@ -15,12 +15,13 @@ import (
 // visit is one connection of an uplink. It has one request in flight at most.
 type visit struct {
 	*Uplink
-	conn    *client.Client
-	probe   proto.Verb // the command of a poll
-	pollAt  time.Time
-	sendAt  time.Time // no message leaves earlier
-	pace    time.Duration
-	dropped uint64
+	conn       *client.Client
+	probe      proto.Verb // the command of a poll
+	pollAt     time.Time
+	sendAt     time.Time // no message leaves earlier
+	pace       time.Duration
+	overBudget *Request // has waited once for the budget of our address
+	dropped    uint64
 }
 
 // visit connects, and returns why the connection has ended.
@@ -176,16 +177,30 @@ func (v *visit) serve(ctx context.Context, r *Request) error {
 	if r.isMessage() {
 		v.sendAt = time.Now().Add(v.pace)
 	}
-	if spam, ok := errors.AsType[*client.Refused](a.Err); ok && r.Patient && v.pace < maxPace {
-		if block, ok := spam.RetryAfter(); ok && block <= v.opts.Timeout {
-			v.sendAt, v.pace = v.sendAt.Add(block), 2*v.pace
-			v.requeue(r)
-			return nil
-		}
+	if r.Patient && v.postpones(r, a.Err) {
+		v.requeue(r)
+		return nil
 	}
 	v.emit(v.status)
 	v.emit(a)
 	return nil
+}
+
+// postpones reports whether a refused message is worth another try, and sets the time for that.
+func (v *visit) postpones(r *Request, err error) bool {
+	refused, ok := errors.AsType[*client.Refused](err)
+	if !ok {
+		return false
+	}
+	switch block, isSpam := refused.RetryAfter(); {
+	case isSpam && block <= v.opts.Timeout && v.pace < maxPace:
+		v.sendAt, v.pace = v.sendAt.Add(block), 2*v.pace
+	case errors.Is(err, client.ErrTooManyRequests) && r.isMessage() && v.overBudget != r:
+		v.sendAt, v.overBudget = v.sendAt.Add(refill), r
+	default:
+		return false
+	}
+	return true
 }
 
 // ask sends a command, waits for the answer, and records its effect.

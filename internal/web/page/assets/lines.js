@@ -47,7 +47,7 @@ export const server = [
   { kind: "tokenok", form: /^tokenok$/s, means: "the token is right: you are a member now", rules: "X-12" },
   { kind: "unwelcome", form: /^cmderr (?<text>(kicked|banned)([ :].*)?|address not allowed)$/s, means: "the operator excludes you, and the server ends the connection", rules: "P-75" },
   { kind: "unwelcome", form: /^cmderr (?<text>token required|wrong token|token needs TLS)$/s, means: "refused: this server needs the right access token, over TLS or loopback", rules: "X-12, X-13" },
-  { kind: "cmderr", form: /^cmderr (?<text>too many requests)$/s, means: "refused: your address has sent too many such commands; try again later", rules: "P-76" },
+  { kind: "cmderr", form: /^cmderr (?<text>too many requests)$/s, means: "refused: your address has sent too many such commands or too much text; try again later", rules: "P-76" },
   { kind: "cmderr", form: /^cmderr (?<text>line too long)$/s, means: "refused: the line was longer than the server allows", rules: "P-8" },
   { kind: "cmderr", form: /^cmderr (?<text>server full)$/s, means: "the server is full and ends the connection", rules: "P-72" },
   { kind: "cmderr", form: /^cmderr (?<text>.*)$/s, means: "refused: the server does not know this command", rules: "P-30" },

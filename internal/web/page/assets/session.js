@@ -23,6 +23,7 @@ const reasons = {
   unauthorized: "not sent: log in to send private messages",
   "incorrect recipient": "not sent: nobody has this name now",
   "recipient busy": "not sent: the recipient is busy, try again later",
+  "too many requests": "not sent: your address has sent too much, try again later",
   "line too long": "not sent: too long",
 };
 
