@@ -357,13 +357,14 @@ func (o *Options) judge(ctx context.Context, job *Job) (outcome Outcome, err err
 	return outcome, json.Unmarshal(out.Bytes(), &outcome)
 }
 
-// environment returns the variables for a program. Those of the teacher may have secrets.
+// environment returns the variables for a program. Those of the teacher may have secrets. The
+// teacher's locale may be missing on this machine, and Java 17 then reads and prints only ASCII.
 func environment(job *Job) []string {
 	home := filepath.Join(job.Work, diskFolder, "home")
 	if job.Sandbox {
 		home = insideHome
 	}
-	env := []string{"HOME=" + home}
+	env := []string{"HOME=" + home, "LANG=C.UTF-8"}
 	if path, ok := os.LookupEnv("PATH"); ok {
 		folders := filepath.SplitList(path)
 		if job.Sandbox || job.SeparateUser { // else the tools that protect could be files of the submission
@@ -371,7 +372,7 @@ func environment(job *Job) []string {
 		}
 		env = append(env, "PATH="+strings.Join(folders, string(filepath.ListSeparator)))
 	}
-	for _, name := range []string{"LANG", "LC_ALL", "LC_CTYPE", "TZ", "JAVA_HOME"} {
+	for _, name := range []string{"TZ", "JAVA_HOME"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)
 		}

@@ -388,6 +388,17 @@ func TestBuildLeavesAProcess(t *testing.T) {
 	}
 }
 
+// ssh passes on locales that the machine lacks, and containers have none.
+func TestSameLocaleForEveryTeacher(t *testing.T) {
+	t.Setenv("LANG", "")
+	t.Setenv("LC_CTYPE", "UTF-8")
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs+`build = 'test "$LC_ALL$LC_CTYPE$LANG" = C.UTF-8'`, "report.json", report(conform.Passed, ""))
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("%+v, %v", class, err)
+	}
+}
+
 // Without a sandbox, a process that one build has left could hold the port of all later students.
 func TestBuildLeavesNoProcess(t *testing.T) {
 	if runtime.GOOS == "windows" {
