@@ -12,6 +12,7 @@ import (
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
 	"parley/internal/course"
+	"parley/internal/rules"
 	"parley/proto"
 )
 
@@ -248,7 +249,7 @@ func (s *Step) reached(results []checkResult) int {
 	sum := 0
 	for _, r := range results {
 		if r.Status == conform.Passed || r.Status == conform.Remark || r.Excused && s.number != conform.ExtraStep {
-			sum += s.weights[r.ID]
+			sum += s.weights[rules.Reveal(r.ID)] // the course may hide commands
 		}
 	}
 	return sum * s.Points / max(s.worth, 1)

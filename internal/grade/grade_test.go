@@ -22,6 +22,7 @@ import (
 	"parley/internal/conform/catalog"
 	"parley/internal/course"
 	"parley/internal/grade"
+	"parley/internal/rules"
 	"parley/proto"
 )
 
@@ -237,6 +238,20 @@ func TestExtraPointsOfServers(t *testing.T) {
 	}
 	if got[0] != 12 || got[1] >= got[0] || got[2] >= got[1] {
 		t.Errorf("with all parts, without the joke, and without the filter too: %v", got)
+	}
+}
+
+// A course that hides commands hides them in the IDs of checks too.
+func TestHiddenCommandsCostNothing(t *testing.T) {
+	opts, _ := options(t)
+	opts.Course.Client.Step, opts.Course.Client.Points, opts.Course.HideCommands = 0, nil, true
+	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", rules.Conceal(report(conform.Passed, "")))
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := *class.Students[0].Points; got != class.Points {
+		t.Errorf("%d of %d points", got, class.Points)
 	}
 }
 
