@@ -163,6 +163,9 @@ func Load(file string) (*Course, error) {
 // hostname can stand in the source of a program.
 var hostname = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 
+// serverNeeds are the steps of a server without which it fails checks of other steps.
+var serverNeeds = []int{14, 16, 18, 19, 20}
+
 // Validate finds the first wrong setting.
 func (c *Course) Validate() error {
 	if len(c.Parts) == 0 {
@@ -190,6 +193,11 @@ func (c *Course) Validate() error {
 	for _, part := range Default().Parts {
 		if err := c.Of(part).validate(); err != nil {
 			return fmt.Errorf("%s: %w", part, err)
+		}
+	}
+	for _, step := range serverNeeds {
+		if last := c.Server.Step; !c.Server.Has(step) && (last == 0 || step <= last) {
+			return fmt.Errorf("server: points: step %d cannot be off, because the checks of other steps need it; end earlier with step = %d", step, step-1)
 		}
 	}
 	l := c.Limits
