@@ -24,10 +24,14 @@ type Guard interface {
 	Banned(now time.Time, name string) (line string)
 }
 
+// envelope is about what a message needs on the network besides its text: a name, a stamp, and the
+// headers of a packet.
+const envelope = 128
+
 // overBudget counts a message for the peer's address, and returns the line that refuses it, if any
-// (P-76). It counts the whole line, or many short messages would be free.
+// (P-76).
 func (s *Session) overBudget(now time.Time, text []byte) string {
-	if s.opts.TextRate == 0 || s.Guard == nil || s.Guard.AffordsText(now, len("msg  \n")+len(s.name)+sentSize(text)) {
+	if s.opts.TextRate == 0 || s.Guard == nil || s.Guard.AffordsText(now, envelope+sentSize(text)) {
 		return ""
 	}
 	return proto.CmdTooManyRequests

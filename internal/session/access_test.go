@@ -80,7 +80,7 @@ func TestBanDuringLogin(t *testing.T) {
 	p.ends(session.Lingering, session.Banned)
 }
 
-// scales is a guard that records the sizes of messages, and refuses those of 100 bytes.
+// scales is a guard that records the sizes of messages, and refuses those of 200 bytes.
 type scales struct {
 	bans
 	sizes []int
@@ -88,7 +88,7 @@ type scales struct {
 
 func (s *scales) AffordsText(_ time.Time, size int) bool {
 	s.sizes = append(s.sizes, size)
-	return size < 100
+	return size < 200
 }
 
 // Rules: P-43, P-76
@@ -99,7 +99,7 @@ func TestWhatCountsAsText(t *testing.T) {
 	p.Guard = guard
 	p.expect("login eve\nmsg hi\nmsg "+strings.Repeat("x", 100)+"\nmsg \xff\nprivmsg bob hi\nmsg spam\n",
 		"loginok", "msgok 0", "cmderr too many requests", "msgok 0", "msgerr incorrect recipient", "msgerr spam, blocked for 10 s")
-	if want := []int{11, 109, 12, 11}; !slices.Equal(guard.sizes, want) {
+	if want := []int{130, 228, 131, 130}; !slices.Equal(guard.sizes, want) {
 		t.Errorf("got %v, want %v", guard.sizes, want)
 	}
 }
