@@ -148,6 +148,30 @@ func TestOrphansOfTheSandbox(t *testing.T) {
 	}
 }
 
+// At step 15 a server forwards messages, and answers nothing yet.
+func TestUnfinishedServerGetsItsSteps(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/alice", "server", "python3 server.py", "server.py", `import socket, threading
+everybody, lock = [], threading.Lock()
+def serve(me, name):
+    with me, me.makefile("rb") as lines:
+        for line in lines:
+            with lock:
+                for other in everybody:
+                    if other is not me and line.startswith(b"msg ") and line.endswith(b"\n"):
+                        try: other.sendall(b"msg user%d %s\n" % (name, line[4:].strip()))
+                        except OSError: pass
+server = socket.create_server(("127.0.0.1", 1300))
+while True:
+    everybody.append(server.accept()[0])
+    threading.Thread(target=serve, args=(everybody[-1], len(everybody))).start()
+`)
+	row := gradesOf(t, class)["alice"]
+	if points, _ := strconv.Atoi(row["server 14"]); points < 20 || !strings.Contains(row["remarks"], "up to step 15") {
+		t.Errorf("%s points for step 14: %s", row["server 14"], row["remarks"])
+	}
+}
+
 // The sandbox hides an interpreter in the teacher's home folder. That is no student's mistake.
 func TestMissingInterpreterGivesNoGrade(t *testing.T) {
 	class, hidden := t.TempDir(), filepath.Join(t.TempDir(), "python")

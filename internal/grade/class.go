@@ -92,11 +92,13 @@ func (g *Grade) Remark() string {
 	if g.Problem != "" {
 		notes = append(notes, g.Problem)
 	}
-	if len(notes) == 0 && g.count(conform.Skipped) > len(g.results)/2 {
+	if len(notes) == 0 && (g.died != "" || g.mostlySkipped()) {
 		notes = append(notes, g.blocker())
 	}
 	return strings.Join(notes, "; ")
 }
+
+func (g *Grade) mostlySkipped() bool { return g.count(conform.Skipped) > len(g.results)/2 }
 
 // blocker returns the failure that made the checker skip most checks. It begins with what
 // happened, because tables cut the end off.

@@ -79,7 +79,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	}
 	defer box.release(ctx)
 	stop := box.watch(j.Limits)
-	defer func() { o.Incidents = stop() }()
+	defer func() { o.Incidents = append(o.Incidents, stop()...) }()
 	if j.Part == "" {
 		text, err := j.run(ctx, box, "true")
 		if err != nil {
@@ -95,6 +95,29 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 			return Outcome{Problem: "the build failed: " + err.Error(), Printed: text}
 		}
 	}
+	if o = j.check(ctx, box, check); o.Problem != "" || !j.answersNothing() {
+		return o
+	}
+	j.Step = lastUnanswered
+	o = j.check(ctx, box, check)
+	o.Incidents = []string{fmt.Sprintf("graded up to step %d, because it answers no commands", lastUnanswered)}
+	return o
+}
+
+// lastUnanswered is the last step at which a chat server only forwards messages. At later steps, even
+// the checks of earlier ones need answers.
+const lastUnanswered = 15
+
+// answersNothing reports whether most checks of a server were skipped because it gives no answers.
+func (j *Job) answersNothing() bool {
+	var g Grade
+	g.read(new(Part), filepath.Join(j.Work, reportFile))
+	unanswered := func(r checkResult) bool { return r.ID == "answers" && r.Status == conform.Failed }
+	return j.Part == conform.Server && g.mostlySkipped() && slices.ContainsFunc(g.results, unanswered)
+}
+
+// check checks the program, and writes the report.
+func (j *Job) check(ctx context.Context, box *box, check Checker) Outcome {
 	args, err := j.arguments(box)
 	if err != nil {
 		return Outcome{Problem: err.Error()}
