@@ -365,13 +365,14 @@ func TestStopStoresTheLast(t *testing.T) {
 
 func TestParseRetention(t *testing.T) {
 	for text, want := range map[string]history.Retention{
-		"": {}, "30d": {For: 720 * time.Hour}, "12h": {For: 12 * time.Hour}, "1": {Lines: 1}, "1000000": {Lines: 1_000_000},
+		"": {}, "30d": {For: 720 * time.Hour}, "12h": {For: 12 * time.Hour}, "0h6m": {For: 6 * time.Minute},
+		"1": {Lines: 1}, "1000000": {Lines: 1_000_000},
 	} {
 		if got, err := history.ParseRetention(text); got != want || err != nil {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"0", "-1", "0d", "-1d", "100000d", "0h", "-1h", "d", "30 d", "many"} {
+	for _, text := range []string{"0", "-1", "0d", "-1d", "100000d", "0h", "-1h", "d", "30 d", "many", "6m"} {
 		if got, err := history.ParseRetention(text); err == nil {
 			t.Errorf("%q is accepted: %+v", text, got)
 		}
