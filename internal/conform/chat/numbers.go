@@ -175,15 +175,17 @@ func holdsInboxBytes(t *conform.ServerT, p *conform.Peer, want []string) {
 }
 
 // whisperAll connects a speaker that sends these texts to one recipient. It takes any answers,
-// because the server may disconnect the recipient meanwhile. It reports whether the recipient was busy.
-func whisperAll(t *conform.ServerT, who string, to *conform.Peer, texts []string) (busy bool) {
+// because the server may disconnect the recipient meanwhile. It returns how often that was busy.
+func whisperAll(t *conform.ServerT, who string, to *conform.Peer, texts []string) (busy int) {
 	speaker := t.Login(who)
 	speaker.PassOver(isMessage)
 	for _, text := range texts {
 		speaker.Send(privmsg(to.Name, text))
 	}
 	for range texts {
-		busy = answer(t, speaker) == "msgerr recipient busy" || busy
+		if answer(t, speaker) == "msgerr recipient busy" {
+			busy++
+		}
 	}
 	speaker.Leave()
 	return busy
@@ -291,11 +293,11 @@ func outboxLimit(t *conform.ServerT) {
 		t.Skip("it requires `msgok`, which never comes: see msg-answered")
 	}
 	alice := member(t, "alice")
-	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) bool {
+	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) int {
 		talk(t, slices.Values([]int{round}), alice, reader) // other checks judge delays
-		return false
+		return 0
 	})
-	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) bool {
+	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) int {
 		var texts []string
 		for i := range 10 {
 			texts = append(texts, longMessage(t, round*10+i+1))
@@ -304,9 +306,9 @@ func outboxLimit(t *conform.ServerT) {
 	})
 }
 
-// speak lets one speaker send ten messages of floodLine bytes to reader. It reports whether the
-// server has refused one for the reader's sake (P-71e).
-type speak func(round int, reader *conform.Peer) (busy bool)
+// speak lets one speaker send ten messages of floodLine bytes to reader. It returns how many the
+// server has refused for the reader's sake (P-71e).
+type speak func(round int, reader *conform.Peer) (refused int)
 
 // limitsOutbox checks the limit with one kind of messages.
 func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send speak) {
@@ -343,8 +345,11 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 	t.Note("The client %s reads nothing. Others send %s messages of %d bytes until it is not in the list.", reader.Who, kind, floodLine)
 	for range t.AllOf(floodSpeakers, "speakers") {
 		began = append(began, time.Now())
-		busy = send(published/round, reader)
-		if published += round; busy {
+		refused := send(published/round, reader)
+		if published += round; refused > 0 {
+			if busy = true; time.Since(began[0]) < stalling/2 { // else the server may disconnect it for its silence
+				catchesUp(t, reader, published/floodLine-refused)
+			}
 			break
 		}
 		var patience time.Duration
@@ -364,6 +369,24 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 	}
 	reader.Reset()
 	return published, published, 0, busy
+}
+
+// catchesUp lets a busy reader read. It must get only the accepted messages, and then be busy no more.
+func catchesUp(t *conform.ServerT, reader *conform.Peer, accepted int) {
+	t.Note("The client %s reads now.", reader.Who)
+	reader.Read()
+	for got := 0; got < accepted; {
+		line := reader.Expect(conform.Want{Says: "each private message with `msgok`", Is: func(string) bool { return true }})
+		if strings.HasPrefix(line, "privmsg ") {
+			got++
+		}
+	}
+	if slices.ContainsFunc(hears(t, reader), func(line string) bool { return strings.HasPrefix(line, "privmsg ") }) {
+		t.Fail(conform.ExtraLine, "no private message that was refused", "%s got more than %d", reader.Who, accepted)
+	}
+	if whisperAll(t, reader.Who+"later", reader, []string{t.Text("hi")}) > 0 {
+		t.Fail(conform.WrongLine, "`msgok 1` when nothing waits for the recipient", "it was still busy")
+	}
 }
 
 // writeTimeout fills the buffers with a client's own answers, which P-71(b) does not count. So the

@@ -48,6 +48,7 @@ type member struct {
 	spam       spamFilter
 
 	// The same lock guards these fields, which only flawed servers need.
+	busy      bool
 	second    time.Time // when counting began
 	delivered int
 	synced    bool // has sent sync
