@@ -247,6 +247,7 @@ func (s *Session) privmsg(now time.Time, c proto.Command) Answer {
 func (s *Session) whispered(b *hub.Block, err error) {
 	switch {
 	case errors.Is(err, hub.ErrBusy):
+		s.stats.Busy.Add(1)
 		s.Reply(proto.MsgBusy)
 		return
 	case err != nil:

@@ -36,6 +36,9 @@ func TestPrivateFloodIsRefused(t *testing.T) {
 	bob.take(1)
 	eve.expect(flood, "msgok 1")
 	bob.ends(session.Open, session.Running)
+	if got := bob.r.stats.Busy.Load(); got != 2 {
+		t.Errorf("%d refusals are counted", got)
+	}
 	if got := len(bob.heard()); got != 28*privateLine {
 		t.Errorf("bob got %d bytes, want all messages with msgok", got)
 	}
