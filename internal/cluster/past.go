@@ -80,6 +80,10 @@ func (p *past) read(from, to uint64, after, before int64) (next uint64, err erro
 
 // Before returns the newest n messages with IDs smaller than id.
 func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message, error) {
+	var first int64
+	if a.room.opts.Do(func() { first = a.room.base }); id <= first {
+		return nil, nil // the log begins there
+	}
 	p, cancel, err := a.open(ctx)
 	defer cancel()
 	if p == nil || err != nil {

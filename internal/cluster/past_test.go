@@ -121,3 +121,27 @@ func TestOlderMessagesWhilePartitioned(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// Each page begins with such a query, and a class opens the page at once.
+func TestYoungHistoryIsNotReadFromNATS(t *testing.T) {
+	const queries = 50
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, cluster.Options{})
+	join(t, one).says("hello")
+	requests := func() int64 {
+		stats, err := nats.Varz(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return stats.InMsgs
+	}
+	before := requests()
+	for range queries {
+		if got := history(t, one, proto.Page{N: 100}); !strings.HasPrefix(got, "history 1\n") {
+			t.Fatalf("got %q", got)
+		}
+	}
+	if n := requests() - before; n >= 2*queries { // one is the fence of P-84
+		t.Errorf("%d requests to NATS for %d queries", n, queries)
+	}
+}
