@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"time"
 )
 
 // ErrInUse means that another server uses the history file.
@@ -103,7 +104,16 @@ func isHeld(name, part string) bool {
 
 // checkName returns an error if a server uses a file without the log of changes next to this name,
 // or that log without the file. SQLite would miss changes, or mix those of two files.
-func checkName(name string) error {
+func checkName(name string) (err error) {
+	// Other commands, and a server that starts or stops, hold only one of the locks for a moment.
+	for until := time.Now().Add(time.Second / 2); ; time.Sleep(10 * time.Millisecond) {
+		if err = compareLocks(name); err == nil || time.Now().After(until) {
+			return err
+		}
+	}
+}
+
+func compareLocks(name string) error {
 	switch held, logHeld := isHeld(name, ""), isHeld(name, "-wal"); {
 	case held && !logHeld: // even a program that only reads leaves a log next to the other name
 		return errors.New("a server uses this file by another name: use that one")
