@@ -85,7 +85,7 @@ func (v *visit) counted(allowed bool, flag string) bool {
 	}
 	s := v.svc.server
 	if total := s.overBudget.Add(1); s.budgetLogged.due() {
-		s.log.Warn("command refused: its address exceeds "+flag, "remote", v.remote.String(), "refused_so_far", total)
+		s.log.Warn("command refused: its address exceeds a limit", "limit", flag, "remote", v.remote.String(), "refused_so_far", total)
 	}
 	return false
 }

@@ -65,7 +65,7 @@ func Numbers() []Number {
 		{"P-73", []string{"0", "6 s"}, nil, "A check would have to stop a server that others may use. The server's tests cover it."},
 		{"P-74", []string{"1008"}, nil, "A check would have to fill the memory of a server that others may use. The server's tests cover it."},
 		{"P-75", []string{"403", "200 characters"}, nil, operator},
-		{"P-76", []string{"10 s"}, nil, operator},
+		{"P-76", []string{"10 s", "128 bytes"}, nil, operator},
 		{"P-90", []string{"16 KiB"}, nil, webSocket},
 		{"P-91", []string{"403", "1002", "1003", "1007", "1001", "1008", "1013", "4003", "20 s", "10 s"}, nil, webSocket},
 		{"X-2", []string{"1", "2^53−1", "1970", "24 bytes", "0"}, nil, extension},
