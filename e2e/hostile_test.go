@@ -217,7 +217,7 @@ func TestManyLongTexts(t *testing.T) {
 	tb.logIn("alice")
 	c, link := s.user("eve"), "http://a/"+strings.Repeat("x", 1500)
 	for range 400 {
-		c.request("privmsg alice "+link, "msgok")
+		c.whisper("alice", link)
 	}
 	tb.wait(`document.querySelector("#conversations-list li:last-child .count").textContent === "400"`)
 	tb.click("#conversations-list li:last-child .row")
@@ -228,7 +228,7 @@ func TestManyLongTexts(t *testing.T) {
 	tb.run(`document.querySelector("#log .text button").click()`)
 	tb.wait(fmt.Sprintf(`%s[0] === %s && document.querySelector("#log a").href === %[2]s`, texts, quote(link)))
 	// A message that comes alone gets no more, or a new width would take seconds.
-	c.request("privmsg alice "+link, "msgok")
+	c.whisper("alice", link)
 	tb.wait(fmt.Sprintf(`%s[400] === %s`, texts, quote(link[:498]+"Show all")))
 }
 

@@ -130,17 +130,18 @@ func (c *client) send(line string) {
 func (c *client) expect(beginning string) string {
 	c.t.Helper()
 	c.conn.SetReadDeadline(time.Now().Add(patience))
-	for {
+	for last := ""; ; {
 		line, err := c.in.ReadString('\n')
 		if err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
-				c.t.Fatalf("no line begins with %q", beginning)
+				c.t.Fatalf("no line begins with %q; the last one was %.200q", beginning, last)
 			}
 			c.t.Fatal(err)
 		}
 		if strings.HasPrefix(line, beginning) {
 			return strings.TrimSuffix(line, "\n")
 		}
+		last = line
 	}
 }
 
@@ -149,6 +150,20 @@ func (c *client) request(line, answer string) {
 	c.t.Helper()
 	c.send(line)
 	c.expect(answer)
+}
+
+// whisper sends a private message, and repeats it while the recipient is far behind (P-71e).
+func (c *client) whisper(to, text string) {
+	c.t.Helper()
+	for end := time.Now().Add(patience); ; {
+		c.send("privmsg " + to + " " + text)
+		switch answer := c.expect("msg"); {
+		case answer == "msgok 1":
+			return
+		case answer != "msgerr recipient busy" || time.Now().After(end):
+			c.t.Fatalf("a private message to %s got %q", to, answer)
+		}
+	}
 }
 
 // lines sends the messages "line from" up to, but not including, "line to".
