@@ -156,17 +156,20 @@ func keepSyncing(f *os.File) (stop func() error) {
 var parts = []string{"", "-wal", "-shm"}
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
-// to any file of the name. An empty file, such as a lock creates, displaces nothing.
+// to any file of the name. An empty file, such as a lock creates, displaces nothing, and its
+// log gets a name that SQLite ignores.
 func setAside(name string) error {
 	info, err := os.Stat(name)
 	empty := err != nil || info.Size() == 0
 	for _, part := range parts {
-		if empty && part == "" {
-			continue
-		}
-		err := os.Rename(name+part, name+Old+part)
-		if errors.Is(err, fs.ErrNotExist) && !empty {
-			err = os.Remove(name + Old + part)
+		var err error
+		switch {
+		case !empty:
+			if err = os.Rename(name+part, name+Old+part); errors.Is(err, fs.ErrNotExist) {
+				err = os.Remove(name + Old + part)
+			}
+		case part != "":
+			err = os.Rename(name+part, name+part+Old)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -207,13 +207,13 @@ func TestBackupTimer(t *testing.T) {
 	log.await(t, "messages=4")
 }
 
-// An operator has already moved the file aside, but not its log.
+// The file was deleted, but not its log. SQLite would apply that to the file of an earlier restore.
 func TestRestoreOfAMissingFile(t *testing.T) {
 	file := newFile(t)
 	must(t, errors.Join(os.WriteFile(file+history.Old, []byte("kept"), 0o600), os.WriteFile(file+"-wal", []byte("kept"), 0o600)))
 	_, err := history.Restore(t.Context(), file, stored(t, "one"), noon)
 	must(t, err)
-	for _, name := range []string{file + history.Old, file + history.Old + "-wal"} {
+	for _, name := range []string{file + history.Old, file + "-wal" + history.Old} {
 		if got, err := os.ReadFile(name); string(got) != "kept" {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
