@@ -89,10 +89,10 @@ func (g *Grade) Remark() string {
 		return "not handed in"
 	}
 	notes := slices.Clone(g.Incidents)
-	if g.Problem != "" {
+	switch {
+	case g.Problem != "":
 		notes = append(notes, g.Problem)
-	}
-	if len(notes) == 0 && (g.died != "" || g.mostlySkipped()) {
+	case g.died != "" || g.mostlySkipped():
 		notes = append(notes, g.blocker())
 	}
 	return strings.Join(notes, "; ")

@@ -272,8 +272,8 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 	if err != nil { // only this grade is missing, and the next run tries again
 		outcome.Problem = err.Error()
 	}
-	if outcome.Problem != "" && t.wrong != nil {
-		outcome.Problem = fmt.Sprintf("%v; %s", t.wrong, outcome.Problem) // that may be the cause
+	if t.wrong != nil { // that may be the cause of a problem, or of lost points
+		outcome.Incidents = slices.Insert(outcome.Incidents, 0, t.wrong.Error())
 	}
 	g.Outcome = outcome
 	if g.Problem == "" {

@@ -107,7 +107,7 @@ func TestClass(t *testing.T) {
 	opts, _ := options(t)
 	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", report(conform.Passed, ""))
 	submit(t, opts.Folder+"/=A1", "project.toml", runs+"build = \"a\\u0000\"", "report.json", "")
-	submit(t, opts.Folder+"/bob", "project.toml", runs, "report.json", report(conform.Failed, "<b>\x1b[31m"))
+	submit(t, opts.Folder+"/bob", "project.toml", runs+"key = 'keys.toml'", "report.json", report(conform.Failed, "<b>\x1b[31m"))
 	submit(t, opts.Folder+"/carol", "project.toml", runs+"build = 'echo no compiler; exit 3'")
 	submit(t, opts.Folder+"/dave", "project.toml", runs, "report.json", `{"verdict": "none", "broken": "time is up; raise --limit for more"}`)
 	submit(t, opts.Folder+"/eve")
@@ -128,7 +128,7 @@ func TestClass(t *testing.T) {
 maximum     3       3
 =A1         -       -  project.toml: client: a command cannot contain a NUL character
 alice       3       3
-bob         1       1
+bob         1       1  project.toml: there is no setting client.key
 carol       -       -  the build failed: exit status 3
 dave        -       -  time is up
 eve         -       -  no project.toml in its main folder names a command
@@ -145,7 +145,7 @@ ignored, because a submission is a folder: judy.zip
 	if err := class.WriteCSV(&table); err != nil {
 		t.Fatal(err)
 	}
-	if want := "name,points,client 1,client points,remarks\n'=A1,-,-,-,project.toml: client: a command cannot contain a NUL character\nalice,3,3,3,\nbob,1,1,1,\ncarol,-,"; !strings.HasPrefix(table.String(), want) {
+	if want := "name,points,client 1,client points,remarks\n'=A1,-,-,-,project.toml: client: a command cannot contain a NUL character\nalice,3,3,3,\nbob,1,1,1,"; !strings.HasPrefix(table.String(), want) {
 		t.Errorf("got\n%swant\n%s", &table, want)
 	}
 	for page, want := range map[string]string{

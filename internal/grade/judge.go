@@ -38,7 +38,7 @@ type Job struct {
 // Outcome is what a judge has found out besides the report.
 type Outcome struct {
 	Problem   string   `json:"problem,omitempty"`   // why there is no grade
-	Incidents []string `json:"incidents,omitempty"` // the limits that the program has reached
+	Incidents []string `json:"incidents,omitempty"` // what may have cost points, such as a limit
 	Printed   string   `json:"printed,omitempty"`   // the last output of a build or a program that failed
 }
 
