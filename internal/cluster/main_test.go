@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -93,6 +94,7 @@ type ear struct {
 	room *cluster.Room
 	in   *hub.Member
 	name string
+	busy atomic.Bool
 
 	mu    sync.Mutex
 	heard []string
@@ -130,18 +132,16 @@ func (e *ear) leave() {
 	e.in = nil
 }
 
-func (e *ear) Deliver(b *hub.Block) (refused bool) {
+func (e *ear) Busy() bool { return e.busy.Load() }
+
+func (e *ear) Deliver(b *hub.Block) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if strings.HasSuffix(string(b.Wire()), " refuse this\n") {
-		return true
-	}
 	e.wires = append(e.wires, b.Wire())
 	for _, l := range b.Lines() {
 		e.heard = append(e.heard, strings.TrimSuffix(string(l.Bytes), "\n"))
 	}
 	e.tell()
-	return false
 }
 
 func (e *ear) tell() {

@@ -42,7 +42,8 @@ func TestBusyRecipient(t *testing.T) {
 	one, two := open(t, nats, opts), open(t, nats, opts)
 	sender := join(t, one)
 	for where, to := range map[string]*ear{"here": join(t, one), "on another node": join(t, two)} {
-		if err := sender.whispers(to.name, "refuse this"); !errors.Is(err, hub.ErrBusy) {
+		to.busy.Store(true)
+		if err := sender.whispers(to.name, "psst"); !errors.Is(err, hub.ErrBusy) {
 			t.Errorf("%s: got %v", where, err)
 		}
 	}

@@ -22,11 +22,13 @@ var (
 )
 
 // Recipient receives messages. Deliver queues a block and returns, whatever the state
-// of the peer (P-71); it may make the member leave. It can refuse only a private message.
+// of the peer (P-71); it may make the member leave.
+// Busy reports whether private messages are refused (P-71e).
 // NameLost ends a peer whose name now belongs to somebody else, which happens only where
 // several servers share the names.
 type Recipient interface {
-	Deliver(b *Block) (refused bool)
+	Deliver(b *Block)
+	Busy() bool
 	NameLost()
 }
 
@@ -146,12 +148,14 @@ func (h *Hub) Publish(from *Member, b *Block) (n int) {
 // block's time must be set. The error is [ErrNoRecipient] or [ErrBusy].
 func (h *Hub) Whisper(name string, b *Block) error {
 	m := h.names[name]
-	if m == nil || m.deaf {
+	switch {
+	case m == nil || m.deaf:
 		return ErrNoRecipient
-	}
-	if b.alone = true; m.to.Deliver(b) {
+	case m.to.Busy():
 		return ErrBusy
 	}
+	b.alone = true
+	m.to.Deliver(b)
 	return nil
 }
 

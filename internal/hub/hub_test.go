@@ -16,13 +16,13 @@ type ear struct {
 	lines []hub.Line
 }
 
-func (e *ear) Deliver(b *hub.Block) (refused bool) {
+func (e *ear) Deliver(b *hub.Block) {
 	e.heard.Write(b.Wire())
 	e.lines = append(e.lines, b.Lines()...)
-	return false
 }
 
-func (e *ear) NameLost() {}
+func (e *ear) Busy() bool { return false }
+func (e *ear) NameLost()  {}
 
 func block(text string) *hub.Block { return hub.NewBlock([]byte(text), strings.Count(text, "\n")) }
 
@@ -159,9 +159,9 @@ type leaver struct {
 	in  *hub.Member
 }
 
-func (l *leaver) Deliver(b *hub.Block) (refused bool) {
+func (l *leaver) Deliver(b *hub.Block) {
 	l.hub.Leave(l.in)
-	return l.ear.Deliver(b)
+	l.ear.Deliver(b)
 }
 
 // Members that leave during a delivery change nothing for the others.
@@ -193,8 +193,9 @@ func TestLeaveWhilePublishing(t *testing.T) {
 
 type deaf struct{ n int }
 
-func (d *deaf) Deliver(*hub.Block) bool { d.n++; return false }
-func (d *deaf) NameLost()               {}
+func (d *deaf) Deliver(*hub.Block) { d.n++ }
+func (d *deaf) Busy() bool         { return false }
+func (d *deaf) NameLost()          {}
 
 func BenchmarkPublish(b *testing.B) {
 	for _, n := range []int{10, 1000} {

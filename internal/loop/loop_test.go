@@ -117,13 +117,12 @@ func (h *house) serve(c *loop.Conn) loop.Peer {
 	return m
 }
 
-func (m *member) Deliver(b *hub.Block) (refused bool) {
-	if refused = m.Session.Deliver(m.h.loop.Now(), b); b.Private() {
+func (m *member) Deliver(b *hub.Block) {
+	if m.Session.Deliver(m.h.loop.Now(), b); b.Private() {
 		m.conn.Urge()
 	} else {
 		m.conn.Touch()
 	}
-	return refused
 }
 
 func (m *member) NameLost() {}

@@ -104,16 +104,15 @@ func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
 	return m.room.ask(m, a)
 }
 
-// Deliver and NameLost implement [hub.Recipient].
+// Deliver, NameLost and the session's Busy implement [hub.Recipient].
 
 // Deliver queues a block of messages.
-func (m *Member) Deliver(b *hub.Block) (refused bool) {
-	if refused = m.Session.Deliver(m.out.Now(), b); b.Private() {
+func (m *Member) Deliver(b *hub.Block) {
+	if m.Session.Deliver(m.out.Now(), b); b.Private() {
 		m.conn.Urge()
 	} else {
 		m.conn.Touch()
 	}
-	return refused
 }
 
 // NameLost ends the session: its name now belongs to another member. Lines that wait have no

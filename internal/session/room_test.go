@@ -58,8 +58,8 @@ func (r *room) join() *peer {
 	return p
 }
 
-func (p *peer) Deliver(b *hub.Block) bool { return p.Session.Deliver(p.r.now, b) }
-func (p *peer) NameLost()                 { p.Expel(p.r.now, session.NameLost, "") }
+func (p *peer) Deliver(b *hub.Block) { p.Session.Deliver(p.r.now, b) }
+func (p *peer) NameLost()            { p.Expel(p.r.now, session.NameLost, "") }
 
 // Replied passes a reply and then acts as the driver does.
 func (p *peer) Replied(now time.Time, r session.Reply) {

@@ -71,8 +71,8 @@ func (s *Session) Init(now time.Time, room Room, opts *Options, stats *Stats) {
 func (s *Session) Name() string { return s.name }
 
 // Deliver queues a block, or stores it in the inbox. Blocks arrive in the order of
-// P-81. It refuses a private message if the peer is far behind.
-func (s *Session) Deliver(now time.Time, b *hub.Block) (refused bool) {
+// P-81.
+func (s *Session) Deliver(now time.Time, b *hub.Block) {
 	switch {
 	case s.state >= Draining || s.broken:
 	case s.inSync:
@@ -83,14 +83,14 @@ func (s *Session) Deliver(now time.Time, b *hub.Block) (refused bool) {
 			s.stats.InboxDrops.Add(uint64(dropped))
 		}
 		s.aside = s.inbox.size()
-	case b.Private() && s.out.isBusy(s.limits):
-		return true
 	default:
 		s.queue(now, b)
 	}
 	s.account()
-	return false
 }
+
+// Busy reports whether the peer is too far behind for a private message (P-71e).
+func (s *Session) Busy() bool { return !s.inSync && s.out.isBusy(s.limits) }
 
 func (s *Session) trimInbox(size int) (dropped int) {
 	if s.inbox != nil {
