@@ -145,3 +145,15 @@ func TestYoungHistoryIsNotReadFromNATS(t *testing.T) {
 		t.Errorf("%d requests to NATS for %d queries", n, queries)
 	}
 }
+
+// A node that keeps running forgets old messages too.
+func TestRetentionAppliesToMemory(t *testing.T) {
+	var opts cluster.Options
+	opts.Retention.For = time.Second
+	one := open(t, startNATS(t, t.TempDir(), 0), opts)
+	join(t, one).says("secret")
+	eventually(t, "the message is gone", func() bool { return history(t, one, proto.Page{N: 10}) == "history 0\n" })
+	if got := history(t, one, proto.Page{Range: proto.Since, ID: one.History().Newest() - 1, N: 10}); got != "history 0 gap\n" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -75,6 +75,7 @@ func Open(ctx context.Context, opts Options) (*Room, error) {
 	r.shortWhispers.limit = r.longWhispers.limit / 4
 	r.self = identity{r.opts.Node, strconv.FormatInt(r.opened.UnixMicro(), 36)}
 	r.history = history.New(archive{r}, r.opts.Remember, r.opts.Memory, r.opts.Log)
+	r.history.MaxAge = r.opts.Retention.For
 	living, stop := context.WithCancelCause(context.Background())
 	r.stop = func() { stop(errStopping) }
 	defer context.AfterFunc(ctx, r.stop)()

@@ -49,6 +49,9 @@ const (
 
 // History has the newest messages in memory. Make it with [New].
 type History struct {
+	// MaxAge, if not 0, is how long pages show messages from memory. Set it before the first use.
+	MaxAge time.Duration
+
 	// Fixed after New.
 	archive Archive // nil: memory has all there is
 	log     *slog.Logger
@@ -93,6 +96,17 @@ func (h *History) Record(first proto.Stamp, wire []byte, n int) {
 	b := &batch{first: first.ID, n: n, wire: wire, time: first.Time, place: archived}
 	h.given = b.last()
 	h.memory.add(b)
+}
+
+// expire drops messages from memory that the archive may have dropped. The lock is held.
+func (h *History) expire() {
+	if h.MaxAge == 0 {
+		return
+	}
+	old := formatTime(h.now().Add(-h.MaxAge).UnixMilli())
+	for len(h.memory.batches) > 0 && h.memory.batches[0].time < old {
+		h.memory.drop()
+	}
 }
 
 // Lose notes that there were messages without an ID, which nobody stores.

@@ -57,6 +57,7 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	}
 	// Memory comes first: what it has dropped by then is in the archive, or lost.
 	h.mu.Lock()
+	h.expire()
 	recent := h.memory.find(after, before, p.N, !since)
 	oldest := h.memory.oldest()
 	h.mu.Unlock()
