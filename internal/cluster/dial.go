@@ -234,7 +234,8 @@ func (n *remote) ensure(ctx context.Context, want jetstream.StreamConfig) (jetst
 		return nil, err
 	}
 	config := s.CachedInfo().Config
-	if config.MaxMsgs == want.MaxMsgs && config.MaxAge == want.MaxAge && config.MaxBytes == want.MaxBytes && config.Replicas == want.Replicas {
+	if n.opts.dialed ||
+		config.MaxMsgs == want.MaxMsgs && config.MaxAge == want.MaxAge && config.MaxBytes == want.MaxBytes && config.Replicas == want.Replicas {
 		return s, nil
 	}
 	config.MaxMsgs, config.MaxAge, config.Replicas = want.MaxMsgs, want.MaxAge, want.Replicas

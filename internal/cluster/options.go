@@ -61,6 +61,8 @@ type Options struct {
 	Dial func(ctx context.Context, firstID int64) (NATS, error)
 
 	Log *slog.Logger
+
+	dialed bool // a node sets the limits of the streams only at its start, so that a newer setting stays
 }
 
 // token is what NATS subjects, and people, can stand as a name.
@@ -85,7 +87,11 @@ func (o Options) orDefaults() Options {
 		o.DoInTurn = func(_ string, f func() int) { o.Do(func() { f() }) }
 	}
 	if o.Dial == nil {
-		o.Dial = func(ctx context.Context, firstID int64) (NATS, error) { return dial(ctx, &o, firstID) }
+		o.Dial = func(ctx context.Context, firstID int64) (NATS, error) {
+			n, err := dial(ctx, &o, firstID)
+			o.dialed = o.dialed || err == nil
+			return n, err
+		}
 	}
 	return o
 }

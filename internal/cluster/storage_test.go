@@ -186,3 +186,23 @@ func TestReplacedStreamsAreNotFollowed(t *testing.T) {
 		})
 	}
 }
+
+// Only a node that starts sets the limits. Otherwise a short partition would undo a newer setting, and
+// delete messages.
+func TestReturningNodeKeepsLimits(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	var opts cluster.Options
+	opts.Retention.Lines = 2
+	old := open(t, nats, opts)
+	opts.Retention.Lines = 100
+	newer := open(t, nats, opts)
+	a := join(t, newer)
+	for range 10 {
+		a.says("hello")
+	}
+	old.Interrupt()
+	eventually(t, "the node is back", func() bool { return old.Partitioned() == nil })
+	if entries, err := newer.ReadMessages(t.Context(), 100); len(entries) != 10 {
+		t.Errorf("%d messages are left: %v", len(entries), err)
+	}
+}
