@@ -372,7 +372,7 @@ func TestParseRetention(t *testing.T) {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"0", "-1", "0d", "-1d", "100000d", "0h", "-1h", "d", "30 d", "many", "6m"} {
+	for _, text := range []string{"0", "-1", "0d", "-1d", "100000d", "0h", "-1h", "d", "30 d", "many", "6m", "1.5m"} {
 		if got, err := history.ParseRetention(text); err == nil {
 			t.Errorf("%q is accepted: %+v", text, got)
 		}

@@ -22,8 +22,9 @@ func ParseRetention(text string) (Retention, error) {
 	if n, err := strconv.Atoi(text); err == nil && n > 0 {
 		return Retention{Lines: n}, nil
 	}
-	if n, err := strconv.Atoi(strings.TrimSuffix(text, "m")); err == nil && n > 0 { // a wrong guess would delete everything
-		return Retention{}, fmt.Errorf("%q may mean months or minutes: write %dd or 0h%s", text, 30*n, text)
+	number, ok := strings.CutSuffix(text, "m")
+	if n, err := strconv.ParseFloat(number, 64); ok && err == nil && n > 0 { // a wrong guess would delete everything
+		return Retention{}, fmt.Errorf("%q may mean months, millions or minutes: write %.0fd, %.0f or 0h%s", text, 30*n, 1e6*n, text)
 	}
 	if days, ok := strings.CutSuffix(text, "d"); ok {
 		if n, err := strconv.Atoi(days); err == nil && n > 0 && n < 100_000 {
