@@ -99,13 +99,13 @@ func isHeld(name, part string) bool {
 		return false
 	}
 	defer file.Close()
-	return errors.Is(tryLock(file), ErrInUse)
+	return isLockedByOther(file)
 }
 
 // checkName returns an error if a server uses a file without the log of changes next to this name,
 // or that log without the file. SQLite would miss changes, or mix those of two files.
 func checkName(name string) (err error) {
-	// Other commands, and a server that starts or stops, hold only one of the locks for a moment.
+	// A server that starts or stops holds only one of the locks for a moment.
 	for until := time.Now().Add(time.Second / 2); ; time.Sleep(10 * time.Millisecond) {
 		if err = compareLocks(name); err == nil || time.Now().After(until) {
 			return err

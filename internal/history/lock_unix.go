@@ -20,3 +20,8 @@ func tryLock(f *os.File) error {
 	}
 	return nil
 }
+
+// isLockedByOther asks with a shared lock, so that two programs that ask do not see each other.
+func isLockedByOther(f *os.File) bool {
+	return errors.Is(syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
+}

@@ -16,3 +16,5 @@ func tryLock(f *os.File) error {
 	}
 	return err
 }
+
+func isLockedByOther(*os.File) bool { return false } // see lockByName

@@ -3,6 +3,7 @@ package history
 import (
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,4 +24,24 @@ func TestShortLockIsNoOtherName(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// Another command looks at the same locks. That must not pass for the lock of a server.
+func TestProbesDoNotSeeEachOther(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "h.db")
+	if err := os.WriteFile(name, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var probes sync.WaitGroup
+	for range 4 {
+		probes.Go(func() {
+			for range 10_000 {
+				if isHeld(name, "") {
+					t.Error("a file without a server is held")
+					return
+				}
+			}
+		})
+	}
+	probes.Wait()
 }
