@@ -14,6 +14,7 @@ type outbox struct {
 	sent    int // bytes of the oldest entry that are sent
 	waiting int // unsent bytes in queue
 	foreign int // unsent bytes of messages, except those behind a place
+	behind  int // bytes of the messages that came behind a place
 	places  int // places of answers that are not known yet
 	held    int // bytes of memory held for this peer alone (P-74)
 	dropped bool
@@ -94,7 +95,9 @@ func (o *outbox) push(e entry, l *Limits) {
 		o.foreign += len(e.bytes)
 	case shared:
 		l.Memory.share(e.bytes)
-	case answer, behind, lent:
+	case behind:
+		o.behind += len(e.bytes)
+	case answer, lent:
 	}
 }
 
@@ -114,6 +117,7 @@ func (o *outbox) lengthen(e entry) bool {
 	if e.kind == foreign {
 		o.foreign += len(e.bytes)
 	} else {
+		o.behind += len(e.bytes)
 		last.own += e.own
 		o.held += int(e.own)
 	}
@@ -216,8 +220,12 @@ func (o *outbox) took(n int, l *Limits) {
 			break
 		}
 		o.sent -= len(e.bytes)
-		if e.kind == foreign {
+		switch e.kind {
+		case foreign:
 			o.foreign -= len(e.bytes)
+		case behind:
+			o.behind -= len(e.bytes)
+		case answer, lent, shared:
 		}
 		o.held -= int(e.own)
 		e.release(l)
@@ -225,7 +233,7 @@ func (o *outbox) took(n int, l *Limits) {
 		o.queue.pop()
 		o.held += o.queue.size() - before
 	}
-	o.busy = o.busy && o.unread() > backlog/2
+	o.busy = o.busy && o.unread()+o.behind > backlog/2
 }
 
 // release returns the memory of an entry.
@@ -253,7 +261,7 @@ const burst = 256 << 10
 // isBusy reports whether private messages are refused (P-71e). That lasts until the peer's commands
 // have had time to run, or a flood would silence it (P-71a).
 func (o *outbox) isBusy(l *Limits) bool {
-	o.busy = o.busy || o.unread() > max(l.OutboxLimit/4, burst)
+	o.busy = o.busy || o.unread()+o.behind > max(l.OutboxLimit/4, burst)
 	return o.busy
 }
 

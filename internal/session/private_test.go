@@ -71,3 +71,23 @@ func TestMessagesToOneselfWait(t *testing.T) {
 		t.Errorf("%d of 200 were accepted", got)
 	}
 }
+
+// Messages behind the answer to a query count too, or a flood could queue megabytes meanwhile.
+//
+// Rules: P-71
+func TestPrivateFloodBehindAPlace(t *testing.T) {
+	r := newRoom(t)
+	r.opts.SpamRate = 0
+	bob, eve := r.join(), r.join()
+	bob.expect("login bob\n", "loginok")
+	eve.expect("login eve\n", "loginok")
+	r.later(session.Page)
+	bob.send("history\n")
+	for range 27 {
+		eve.expect(flood, "msgok 1")
+	}
+	eve.expect(flood, busy)
+	bob.Replied(r.now, session.Reply{Lines: []byte("history 0\n")})
+	bob.heard()
+	eve.expect(flood, "msgok 1")
+}
