@@ -142,6 +142,7 @@ type sock struct {
 	life   int32
 	more   bool // read until nothing is left, because short reads no longer mean that
 	passes bool // all connections in the queue of this listener have its options
+	pieces wire.Pieces
 	conn   *Conn
 
 	listener *net.TCPListener // if not nil, this accepts connections; the reference prevents its closing
@@ -192,6 +193,9 @@ func (s *sock) write(iov [][]byte) (n int, all bool, err error) {
 	}
 	switch errno {
 	case 0:
+		if s.pieces.Wrote(n) {
+			s.pieces.Limit(uintptr(s.fd))
+		}
 		return n, n == size, nil
 	case unix.EAGAIN:
 		return 0, false, errWait

@@ -27,9 +27,10 @@ type Patient struct {
 	closing sync.Once
 	read    atomic.Int64 // bytes since the read deadline was set
 
-	mu    sync.Mutex // guards all below
-	limit time.Time  // the deadline that the caller set; zero is none
-	next  time.Time  // when the present write tries again
+	mu     sync.Mutex // guards all below
+	limit  time.Time  // the deadline that the caller set; zero is none
+	next   time.Time  // when the present write tries again
+	pieces Pieces
 }
 
 // NetConn returns the connection below.
@@ -85,6 +86,7 @@ func (p *Patient) Write(b []byte) (written int, err error) {
 		n, err := p.Conn.Write(b[written:])
 		if written += n; n > 0 {
 			idle = 0
+			p.count(n)
 		}
 		switch {
 		case err == nil:
@@ -97,6 +99,14 @@ func (p *Patient) Write(b []byte) (written int, err error) {
 		}
 	}
 	return written, nil
+}
+
+func (p *Patient) count(written int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.pieces.Wrote(written) {
+		p.control(p.pieces.Limit)
+	}
 }
 
 // arm sets the connection's deadline to next, or to the limit if that is earlier.

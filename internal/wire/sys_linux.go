@@ -11,9 +11,13 @@ import (
 // that has once sent fast gets megabytes.
 const unread = 256 << 10
 
+func limitUnsent(fd uintptr, size int) {
+	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, size)
+}
+
 // boundBuffers sets the limits if the kernel knows them; parley also works without.
 func boundBuffers(fd uintptr) {
-	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsent)
+	limitUnsent(fd, unsent)
 	boundUnread(int(fd))
 }
 

@@ -6,3 +6,6 @@ import "net"
 
 // bequeath does nothing: on systems without a polling loop, Go accepts all connections.
 func bequeath(uintptr, net.KeepAliveConfig) {}
+
+// limitUnsent does nothing: only Linux needs [Pieces].
+func limitUnsent(uintptr, int) {}

@@ -48,8 +48,11 @@ func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
 // Close leaves the rest to the kernel.
 func (t *Tail) Close() { _ = unix.Close(t.fd) }
 
-// fewInFlight is how many bytes in flight make no tail. Nearly every connection ends with some.
-const fewInFlight = 16 << 10
+// This much in flight makes no tail. Nearly every connection ends with some.
+const (
+	fewInFlight = 16 << 10 // bytes
+	fewSegments = 4        // each can hold a page; see [Pieces]
+)
 
 // notSent returns the number of bytes that wait in a socket. Those in flight count if they are many,
 // because a peer need not acknowledge them. A broken socket has none.
@@ -58,7 +61,7 @@ func notSent(fd int) uint32 {
 	if err != nil || info.State == unix.BPF_TCP_CLOSE {
 		return 0
 	}
-	if all, _ := unix.IoctlGetInt(fd, unix.SIOCOUTQ); all > fewInFlight {
+	if all, _ := unix.IoctlGetInt(fd, unix.SIOCOUTQ); all > fewInFlight || info.Unacked > fewSegments {
 		return uint32(all)
 	}
 	return info.Notsent_bytes

@@ -14,7 +14,8 @@ import (
 //
 // Rules: P-74
 func TestOutputInFlightIsATail(t *testing.T) {
-	for size, want := range map[int]bool{100: false, 20_000: true} {
+	type output struct{ writes, size int }
+	for out, want := range map[output]bool{{1, 100}: false, {1, 20_000}: true, {8, 10}: true} {
 		ln, err := wire.Listen(t.Context(), "127.0.0.1:0", time.Minute)
 		if err != nil {
 			t.Fatal(err)
@@ -38,8 +39,10 @@ func TestOutputInFlightIsATail(t *testing.T) {
 		if err != nil {
 			t.Skipf("NOT RUN: this kernel does not let us filter a socket: %v", err)
 		}
-		if _, err := ours.Write(make([]byte, size)); err != nil {
-			t.Fatal(err)
+		for range out.writes {
+			if _, err := ours.Write(make([]byte, out.size)); err != nil {
+				t.Fatal(err)
+			}
 		}
 		raw, _ = ours.SyscallConn()
 		_ = raw.Control(func(fd uintptr) {
@@ -48,7 +51,7 @@ func TestOutputInFlightIsATail(t *testing.T) {
 				tail.Close()
 			}
 			if (tail != nil) != want {
-				t.Errorf("%d bytes in flight: the tail is %v", size, tail)
+				t.Errorf("%+v in flight: the tail is %v", out, tail)
 			}
 		})
 	}
