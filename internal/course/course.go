@@ -163,8 +163,8 @@ func Load(file string) (*Course, error) {
 // hostname can stand in the source of a program.
 var hostname = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 
-// serverNeeds are the steps of a server without which it fails checks of other steps.
-var serverNeeds = []int{14, 16, 18, 19, 20}
+// needed are the steps without which a program fails checks of other steps.
+var needed = Each[[]int]{Client: []int{3, 4, 5}, Server: []int{14, 16, 18, 19, 20}}
 
 // Validate finds the first wrong setting.
 func (c *Course) Validate() error {
@@ -191,13 +191,8 @@ func (c *Course) Validate() error {
 		return fmt.Errorf("host: %q is not the name or the address of a machine", c.Host)
 	}
 	for _, part := range Default().Parts {
-		if err := c.Of(part).validate(); err != nil {
+		if err := c.Of(part).validate(*needed.Of(part)); err != nil {
 			return fmt.Errorf("%s: %w", part, err)
-		}
-	}
-	for _, step := range serverNeeds {
-		if last := c.Server.Step; !c.Server.Has(step) && (last == 0 || step <= last) {
-			return fmt.Errorf("server: points: step %d cannot be off, because the checks of other steps need it; end earlier with step = %d", step, step-1)
 		}
 	}
 	l := c.Limits
@@ -207,7 +202,7 @@ func (c *Course) Validate() error {
 	return nil
 }
 
-func (p *Part) validate() error {
+func (p *Part) validate(needed []int) error {
 	if p.Step < 0 || p.Step > conform.ExtraStep {
 		return fmt.Errorf("step: there is no step %d", p.Step)
 	}
@@ -221,6 +216,11 @@ func (p *Part) validate() error {
 		}
 		if points < 0 {
 			return fmt.Errorf("points: step %s has %d points", name, points)
+		}
+	}
+	for _, step := range needed {
+		if !p.Has(step) && (p.Step == 0 || step <= p.Step) {
+			return fmt.Errorf("points: step %d cannot be off, because the checks of other steps need it; end earlier with step = %d", step, step-1)
 		}
 	}
 	return nil

@@ -65,6 +65,7 @@ func TestLoadRefuses(t *testing.T) {
 		"[client]\npoints = {22 = 1}":     `there is no step "22"`,
 		"[client]\npoints = {1 = -1}":     "step 1 has -1 points",
 		"[server]\npoints = {19 = 0}":     "step 19 cannot be off",
+		"[client]\npoints = {5 = 0}":      "client: points: step 5 cannot be off",
 		"[limits]\nmemory = 'much'":       `"much" is not a size such as 512MiB`,
 		"[limits]\nprocesses = 0":         "limits: must be positive",
 		"[server]\nrun = 'rm -rf /home'":  "there is no setting server.run",
