@@ -226,6 +226,9 @@ func (p *Part) validate(needed []int) error {
 	return nil
 }
 
+// errUnknown is the only error of decode after which all other settings have been read.
+var errUnknown = errors.New("there is no setting")
+
 // decode reads a TOML file and rejects unknown keys.
 func decode(file string, into any) error {
 	text, err := os.ReadFile(file)
@@ -241,7 +244,7 @@ func decode(file string, into any) error {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if unknown := known.Undecoded(); len(unknown) > 0 {
-		return fmt.Errorf("%s: there is no setting %s", name, unknown[0])
+		return fmt.Errorf("%s: %w %s", name, errUnknown, unknown[0])
 	}
 	return nil
 }
@@ -281,15 +284,15 @@ func LoadProject(folder string) (*Project, error) {
 	case !info.Mode().IsRegular() || info.Size() > int64(Largest):
 		return p, fmt.Errorf("project.toml must be a regular file of at most %s", Largest)
 	}
-	if err := decode(file, p); err != nil {
-		return p, err
+	if err = decode(file, p); err != nil && !errors.Is(err, errUnknown) {
+		return &Project{}, err // chance decides which settings the decoder has read until then
 	}
 	for _, part := range Default().Parts {
 		if program := p.Of(part); strings.Contains(program.Build+program.Run+program.Keys, "\x00") {
 			return &Project{}, fmt.Errorf("project.toml: %s: a command cannot contain a NUL character", part)
 		}
 	}
-	return p, nil
+	return p, err
 }
 
 // Words splits a command line. If it needs a shell, Words returns the command of one.

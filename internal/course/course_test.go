@@ -94,6 +94,16 @@ func TestLoadProject(t *testing.T) {
 	}
 }
 
+// The decoder takes the settings in a random order, and stops at a wrong value.
+func TestWrongValueLeavesNoCommands(t *testing.T) {
+	file := write(t, "project.toml", "[client]\nrun = 'java Client'\nbuild = ['javac', 'Client.java']\n")
+	for range 100 {
+		if p, err := course.LoadProject(filepath.Dir(file)); err == nil || *p != (course.Project{}) {
+			t.Fatalf("%+v, %v", p, err)
+		}
+	}
+}
+
 // A project.toml must not make the grader hang, or show it files of others.
 func TestLoadProjectHostile(t *testing.T) {
 	secret := write(t, "secret", "the teacher's password")
