@@ -167,7 +167,7 @@ while True:
     threading.Thread(target=serve, args=(everybody[-1], len(everybody))).start()
 `)
 	row := gradesOf(t, class)["alice"]
-	if points, _ := strconv.Atoi(row["server 14"]); points < 20 || !strings.Contains(row["remarks"], "up to step 15") {
+	if points, _ := strconv.Atoi(row["server 14"]); points < 20 || !strings.Contains(row["remarks"], "up to step 15; the program does not answer; check: A command has") {
 		t.Errorf("%s points for step 14: %s", row["server 14"], row["remarks"])
 	}
 }

@@ -95,12 +95,14 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 			return Outcome{Problem: "the build failed: " + err.Error(), Printed: text}
 		}
 	}
-	if o = j.check(ctx, box, check); o.Problem != "" || !j.answersNothing() {
+	o = j.check(ctx, box, check)
+	why := j.whyNoAnswers()
+	if o.Problem != "" || why == "" {
 		return o
 	}
 	j.Step = lastUnanswered
 	o = j.check(ctx, box, check)
-	o.Incidents = []string{fmt.Sprintf("graded up to step %d, because it answers no commands", lastUnanswered)}
+	o.Incidents = []string{fmt.Sprintf("graded up to step %d; %s", lastUnanswered, why)} // the new report does not say it
 	return o
 }
 
@@ -108,12 +110,15 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 // the checks of earlier ones need answers.
 const lastUnanswered = 15
 
-// answersNothing reports whether most checks of a server were skipped because it gives no answers.
-func (j *Job) answersNothing() bool {
+// whyNoAnswers returns the failure if most checks of a server were skipped because of its answers, or "".
+func (j *Job) whyNoAnswers() string {
 	var g Grade
 	g.read(new(Part), filepath.Join(j.Work, reportFile))
-	unanswered := func(r checkResult) bool { return r.ID == "answers" && r.Status == conform.Failed }
-	return j.Part == conform.Server && g.mostlySkipped() && slices.ContainsFunc(g.results, unanswered)
+	at := slices.IndexFunc(g.results, func(r checkResult) bool { return r.ID == "answers" })
+	if at < 0 || !g.mostlySkipped() {
+		return ""
+	}
+	return (&Grade{results: g.results[at : at+1]}).blocker()
 }
 
 // check checks the program, and writes the report.

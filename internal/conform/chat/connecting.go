@@ -148,6 +148,9 @@ func answers(t *conform.ServerT) {
 	const expected = "one line that begins with `supported`, or with `cmderr` if the server has no help yet"
 	line, ok := filled(alice, t.Timeout())
 	switch {
+	case (ok && !conform.IsHelp(line) || !ok && alice.IsEnded()) && refusesUnknown(t):
+		alice.Ignore()
+		return // the check help covers this
 	case !ok && !conform.IsHelp(alice.Pending()):
 		if answersOther(t, alice) {
 			return // the checks help and unknown-command cover this
@@ -177,6 +180,20 @@ func answersAgain(t *conform.ServerT, p *conform.Peer) {
 		bob.Send("help")
 		return ifServed(t, bob, "it answers only the first command of each client")
 	}})
+}
+
+// refusesUnknown reports whether a server whose help is wrong refuses an unknown command. All
+// checks then use that one as their fence.
+func refusesUnknown(t *conform.ServerT) bool {
+	t.Note("That is no help. Perhaps the server answers another command.")
+	f, bob := begins("dance", "cmderr"), t.Dial("bob")
+	defer bob.Ignore()
+	bob.Send(f.Command)
+	line, ok := filled(bob, t.Timeout())
+	if ok = ok && f.Is(line); ok {
+		t.FenceWith(f)
+	}
+	return ok
 }
 
 // answersOther reports whether a server that does not answer help answers another

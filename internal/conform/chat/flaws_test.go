@@ -56,15 +56,17 @@ func TestBareServerPassesNothingOptional(t *testing.T) {
 	}
 }
 
-// A server that answers everything but help fails the check of help, and no other.
-func TestOnlyHelpIsMissing(t *testing.T) {
-	report := run(t, chat.Checks(), conform.Options{
-		Address: startWrong(t, "no-help"), Timeout: time.Second, Step: 20,
-		Only: []string{"help", "login", "users", "msg-reaches-others", "crlf", "two-in-one-segment", "cut-msg", "privmsg-delivered", "half-close"},
-	})
-	for _, r := range report.Results {
-		if failed := r.Status != conform.Passed && r.Status != conform.Remark; failed != (r.Check.ID == "help") {
-			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+// A server whose only mistake is in help fails the check of help, and no other.
+func TestOnlyHelpIsWrong(t *testing.T) {
+	for _, flaw := range []string{"no-help", "own-help"} {
+		report := run(t, chat.Checks(), conform.Options{
+			Address: startWrong(t, flaw), Timeout: time.Second, Step: 20,
+			Only: []string{"help", "login", "users", "msg-reaches-others", "crlf", "two-in-one-segment", "cut-msg", "privmsg-delivered", "half-close"},
+		})
+		for _, r := range report.Results {
+			if failed := r.Status != conform.Passed && r.Status != conform.Remark; failed != (r.Check.ID == "help") {
+				t.Errorf("%s: %s %s: %s", flaw, r.Check.ID, r.Status, r.Message)
+			}
 		}
 	}
 }

@@ -179,6 +179,8 @@ func (w *wrong) answer(g *guest, line string) string {
 		return ""
 	case command == "help" && w.flaw == "no-help":
 		return ""
+	case command == "help" && w.flaw == "own-help":
+		return "Commands: login msg privmsg users help"
 	case command == "help":
 		return "supported login msg privmsg users help joke"
 	case command == "joke" && w.flaw != "bare":
