@@ -40,9 +40,15 @@ there is no answer.`,
 				}
 				text = strings.NewReader(words)
 			}
-			return f.withUplink(cmd.Context(), args[0], func(ctx context.Context, u *uplink.Uplink) error {
+			err := f.withUplink(cmd.Context(), args[0], func(ctx context.Context, u *uplink.Uplink) error {
 				return sendLines(ctx, u, to, text)
 			})
+			if keyboard := asTerminal(text); err != nil && keyboard != nil && cmd.Context().Err() == nil {
+				if lines := discardPaste(keyboard); lines > 0 {
+					return fmt.Errorf("%w; %s not sent either", err, chat.Count(lines, "further line"))
+				}
+			}
+			return err
 		},
 	}
 	f.register(cmd.Flags())

@@ -1,8 +1,12 @@
 package main
 
 import (
+	"bufio"
 	"io"
 	"os"
+	"time"
+
+	"parley/internal/terminal"
 )
 
 // discardTyped returns a function that discards unread keys of a terminal, also those of
@@ -13,6 +17,30 @@ func discardTyped(in io.Reader) func() {
 		return nil
 	}
 	return func() { _ = flushKeys(file) } // if it fails, the keys stay visible
+}
+
+// discardPaste reads a terminal until it pauses, and returns the number of lines. Otherwise the
+// shell would run the rest of a paste. The last read ends with the program.
+func discardPaste(keyboard *os.File) (count int) {
+	lines := make(chan struct{})
+	go func() {
+		defer close(lines)
+		for in := bufio.NewScanner(keyboard); in.Scan(); {
+			lines <- struct{}{}
+		}
+	}()
+	for {
+		select {
+		case _, more := <-lines:
+			if more {
+				count++
+				continue
+			}
+		case <-time.After(terminal.PasteStall):
+		}
+		_ = flushKeys(keyboard) // a last line without its line break
+		return count
+	}
 }
 
 // isTerminal reports whether a file can be a terminal.
