@@ -43,7 +43,10 @@ Profiles and defaults for the flags are in $XDG_CONFIG_HOME/parley/chat.toml.`,
 			if err != nil {
 				return err
 			}
-			return f.run(cmd.Context(), w, name, address)
+			if err = f.run(cmd.Context(), w, name, address); errors.Is(err, chat.ErrLeft) {
+				return exitError{err, exitFailed}
+			}
+			return err
 		},
 	}
 	flags := cmd.Flags()

@@ -63,3 +63,11 @@ func TestCatchUpConfirmsAnIndentedMessage(t *testing.T) {
 		t.Errorf("it is %q", c.Failed())
 	}
 }
+
+func TestFailureElsewhereIsTold(t *testing.T) {
+	c := typed(t, "/msg bob urgent", "/close")
+	c.answerAll(&client.Refused{Reason: "recipient busy"})
+	if _, end := c.Current.Span(); c.Current.At(end-1).Text != "Your message to @bob was not sent: recipient busy." {
+		t.Errorf("the last entry is %q", c.Current.At(end-1))
+	}
+}

@@ -53,6 +53,7 @@ type Chat struct {
 	opts     Options
 	waiting  map[*uplink.Request]func(uplink.Answer)
 	failed   []*Entry // own messages, oldest first
+	unsent   []*Entry // own messages without an answer, and those that have failed since /quit
 	speakers []string // the latest first
 	fetching bool     // a request for older messages is waiting
 	ring     bool
@@ -80,6 +81,8 @@ func (c *Chat) Handle(event uplink.Event) {
 		then := c.waiting[e.Request]
 		delete(c.waiting, e.Request)
 		then(e)
+	case uplink.Postponed:
+		c.tell("The server says: %s. Your messages wait for %.0f s.", reason(e.Err), e.Wait.Seconds())
 	case uplink.Gap:
 		c.note(c.with(Everyone), Note, "Messages may be missing here.")
 	case uplink.Backlog:

@@ -107,7 +107,7 @@ func (c *Chat) localCommands() []Command {
 	}, {
 		Name: "help", Help: "list all commands", Run: c.help,
 	}, {
-		Name: "quit", Help: "leave the chat", Key: "Ctrl+C", Run: func(string) { c.StopPaste(); c.quits++ },
+		Name: "quit", Help: "leave the chat", Key: "Ctrl+C", Run: func(string) { c.quits++; c.StopPaste() },
 	}}
 }
 

@@ -3,6 +3,7 @@ package chat
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -47,7 +48,11 @@ func (c *Chat) write(to, text string) *Entry {
 func (c *Chat) send(e *Entry, patient bool) *uplink.Request {
 	r := &uplink.Request{Command: uplink.Message(e.Partner, e.Text), Patient: patient}
 	e.Sender, e.Pending, e.Failure = cmp.Or(c.Status.Name, "(you)"), true, ""
+	c.unsent = append(c.unsent, e)
 	c.request(r, func(a uplink.Answer) {
+		if a.Err == nil || c.quits == 0 {
+			c.unsent = slices.DeleteFunc(c.unsent, func(other *Entry) bool { return other == e })
+		}
 		e.Sender, e.Pending = cmp.Or(c.Status.Name, e.Sender), false
 		if a.Err != nil {
 			c.fail(e, a.Err)
@@ -61,6 +66,17 @@ func (c *Chat) send(e *Entry, patient bool) *uplink.Request {
 	return r
 }
 
+// ErrLeft means that the user has quit before the server had accepted all messages.
+var ErrLeft = errors.New("perhaps not sent")
+
+// Unsent returns an [ErrLeft] for the messages whose failure the user could not see, or nil.
+func (c *Chat) Unsent() error {
+	if len(c.unsent) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s %w, the first: %s", Count(len(c.unsent), "message"), ErrLeft, Clip(c.unsent[0].Text, 200))
+}
+
 func (c *Chat) fail(e *Entry, err error) {
 	e.Failure = "not sent: " + reason(err)
 	if errors.Is(err, uplink.ErrUnanswered) {
@@ -69,6 +85,8 @@ func (c *Chat) fail(e *Entry, err error) {
 	c.failed = append(c.failed, e)
 	if c.Print != nil {
 		c.Print(e)
+	} else if e.Partner != c.Current.Partner {
+		c.warn("Your message to %s was %s.", (&Conversation{Partner: e.Partner}).Title(), e.Failure)
 	}
 }
 

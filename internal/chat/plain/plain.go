@@ -93,7 +93,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	if opts.Script && (d.unsent || d.Busy()) {
 		return cmp.Or(d.err, ErrUnsent)
 	}
-	return d.err
+	return cmp.Or(d.err, d.Unsent())
 }
 
 // scanner returns a function that reads the next line of in, or returns [io.EOF].

@@ -2,6 +2,7 @@
 package screen
 
 import (
+	"cmp"
 	"context"
 	"image/color"
 	"io"
@@ -65,7 +66,7 @@ func Run(ctx context.Context, opts Options) error {
 	if _, err := program.Run(); err != nil {
 		return err
 	}
-	return ctx.Err()
+	return cmp.Or(ctx.Err(), m.Unsent())
 }
 
 // batch is the events of one frame. An empty one only updates the countdown to a reconnect.

@@ -14,8 +14,8 @@ import (
 	"parley/proto"
 )
 
-// Event is a [Status], an [Answer], a [Backlog], a [Gap], a [client.Message] or a
-// [client.Segment].
+// Event is a [Status], an [Answer], a [Backlog], a [Gap], a [Postponed], a [client.Message]
+// or a [client.Segment].
 type Event any
 
 // State says whether there is a connection.
@@ -58,6 +58,12 @@ type Backlog []client.Message
 
 // Gap means that messages may be missing here.
 type Gap struct{}
+
+// Postponed means that the server has refused a patient message, which leaves again after Wait.
+type Postponed struct {
+	Err  error
+	Wait time.Duration
+}
 
 // Request is a command for the server.
 type Request struct {

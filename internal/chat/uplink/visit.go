@@ -179,6 +179,7 @@ func (v *visit) serve(ctx context.Context, r *Request) error {
 	}
 	if r.Patient && v.postpones(r, a.Err) {
 		v.requeue(r)
+		v.emit(Postponed{a.Err, time.Until(v.sendAt)})
 		return nil
 	}
 	v.emit(v.status)
