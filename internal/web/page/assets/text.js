@@ -157,7 +157,9 @@ export const harmless = (text) => text.replace(controls, "?");
 export const plain = (text) => text.replace(directions, "");
 
 const rightToLeft = /(?=[\p{L}\p{N}])[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]/u;
-const splitWord = /[\w\p{LC}][\u2000-\u200a]*[\p{DI}\p{Cf}][\p{DI}\p{Cf}\u2000-\u200a]*[\w\p{LC}]/u;
+/** Only ASCII and visible letters separate words. Any other character may have no width, such as U+FFFC. */
+const gap = String.raw`(?:(?![ -~])[\P{L}\p{DI}])*`;
+const splitWord = new RegExp(String.raw`[\w\p{LC}]${gap}\p{Bidi_Control}${gap}[\w\p{LC}]`, "u");
 
 /** Within more than 60 nested changes of direction, browsers ignore the direction of a link. */
 const maxDirections = 50;
