@@ -25,4 +25,14 @@ test("a mention takes no notification away from private messages", async () => {
   chat.onunread({ name: "", unread: 1 }, { from: "eve", text: "alice!" });
   mock.timers.tick(1000);
   assert.deepEqual(shown, ["amy", "eve", "bob", "carol", "dave"]);
+
+  // An ordinary conversation does not lengthen the pause.
+  mock.timers.tick(2000);
+  const start = Date.now();
+  for (const at of [0, 800, 2500, 6000, 13_000, 28_000, 55_000, 70_000]) {
+    while (Date.now() < start + at) mock.timers.tick(100);
+    shown.length = 0;
+    chat.onunread({ name: "bob", unread: 1 }, { from: "bob", text: "psst" });
+  }
+  assert.deepEqual(shown, ["bob"]);
 });
