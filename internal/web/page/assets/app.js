@@ -164,6 +164,9 @@ document.addEventListener("visibilitychange", () => {
   draw(); // a hidden page does not get the frame that was due
 });
 addEventListener("pagehide", leave);
+addEventListener("beforeunload", (event) => {
+  if (chat.unsent) event.preventDefault(); // the browser asks
+});
 
 /** Stores what the user has read, because a hidden page may be closed without another event. */
 function leave() {

@@ -131,6 +131,11 @@ export class Chat {
     return n;
   }
 
+  /** Is there a message that only this page may have? */
+  get unsent() {
+    return [...this.conversations.values()].some((c) => c.messages.some((m) => m.state !== "sent"));
+  }
+
   /** @param {string} name */
   conversation(name) {
     const c = this.conversations.get(name) ?? new Conversation(name);
@@ -367,6 +372,7 @@ export class Chat {
     m.at = c.newest;
     m.state = "refused";
     m.why = why;
+    if (c.name !== this.current) c.unread++; // nothing else would lead the user there
     c.insert(m);
     this.onchange();
   }
