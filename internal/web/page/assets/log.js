@@ -32,6 +32,8 @@ export class LogView {
   #me = "";
   /** The first new message when the log was last drawn. @type {Message | null} */
   #firstNew = null;
+  /** Has the log been on the screen since it last drew its conversation? */
+  #inSight = false;
   /** The first visible message and its position, unless the user is at the end. @type {{ message: Message, top: number } | null} */
   #position = null;
   #box = byId("log");
@@ -66,6 +68,7 @@ export class LogView {
       this.toEnd();
     });
     document.addEventListener("visibilitychange", () => {
+      this.#inSight &&= !document.hidden;
       if (document.hidden) this.#updateSeen();
       else this.draw();
     });
@@ -169,6 +172,7 @@ export class LogView {
 
   draw() {
     // A narrow window shows another area. Without heights, the log could not stop at the first new message.
+    this.#inSight &&= this.#box.clientHeight > 0;
     if (this.#box.clientHeight === 0) return;
     const c = this.#chat.conversation(this.#chat.current);
     const switched = c !== this.#conversation;
@@ -188,11 +192,14 @@ export class LogView {
     this.#firstNew = c.firstNew;
     const elements = this.#elements(c, this.#start(c, this.#position?.message ?? firstNew));
     // A screen reader announces new messages, but not a whole history.
-    this.#box.ariaBusy = String(switched || [...this.#drawn.keys()].filter((m) => !before.has(m)).length > maxAnnounced);
+    const many = [...this.#drawn.keys()].filter((m) => !before.has(m)).length > maxAnnounced;
+    this.#box.ariaBusy = String(switched || many);
     arrange(this.#box, elements);
     if (focused && !this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true });
     this.#restorePosition();
-    this.#follow(firstNew);
+    // A log in sight stops only for many missed messages. Without the focus it may be on a projector, where nobody clicks.
+    this.#follow(switched || !this.#inSight || (many && document.hasFocus()) ? firstNew : undefined);
+    this.#inSight = c.complete || c.messages.length > 0;
     this.#drawEmpty(c);
     this.#loadMore();
   }
