@@ -36,6 +36,8 @@ export class LogView {
   #inSight = false;
   /** The first visible message and its position, unless the user is at the end. @type {{ message: Message, top: number } | null} */
   #position = null;
+  /** The newest message when the log was last drawn. @type {Message | undefined} */
+  #newest;
   #box = byId("log");
   #latest = byId("latest");
   #empty = byId("empty");
@@ -185,6 +187,10 @@ export class LogView {
       this.#position = this.#firstNew = null;
     }
     if (this.#scroll.held && !switched) return this.#wait(c);
+    if (this.#position && this.#scroll.atEnd && this.#isNewestNext(c)) {
+      this.#scroll.following = true;
+      this.#position = null;
+    }
     const before = this.#drawn;
     const focused = this.#box.contains(document.activeElement);
     // After a truncation, the first new message is one that has long been in the log.
@@ -201,7 +207,17 @@ export class LogView {
     this.#follow(switched || !this.#inSight || (many && document.hasFocus()) ? firstNew : undefined);
     this.#inSight = c.complete || c.messages.length > 0;
     this.#drawEmpty(c);
+    this.#newest = c.messages.at(-1);
     this.#loadMore();
+  }
+
+  /**
+   * Have messages arrived behind a log that has drawn all earlier ones?
+   * @param {Conversation} c
+   */
+  #isNewestNext({ messages }) {
+    const before = this.#newest;
+    return before !== undefined && before !== messages.at(-1) && this.#drawn.has(before);
   }
 
   /**

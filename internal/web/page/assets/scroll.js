@@ -83,6 +83,11 @@ export class Scroll {
     this.#remember();
   }
 
+  /** Is the end visible? A higher box can bring it into sight, and then the user cannot scroll there. */
+  get atEnd() {
+    return this.#below() < rounding;
+  }
+
   /** The height of the content below the visible part. */
   #below() {
     const { scrollTop, clientHeight, scrollHeight } = this.#box;

@@ -1,0 +1,27 @@
+package e2e
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// TestEndComesIntoSight closes a keyboard. Then the user is at the end, and cannot scroll there.
+func TestEndComesIntoSight(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	c.lines(0, 40)
+	tb := s.open(360, 340)
+	tb.waitText("line 39")
+	tb.run(`document.querySelector("#log").scrollTop -= 100`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	tb.do(chromedp.EmulateViewport(360, 640))
+	tb.wait(`document.body.clientHeight === 640`)
+	c.lines(40, 41)
+	tb.waitText("line 40")
+	c.lines(41, 55)
+	tb.waitText("line 54")
+	if tb.do(twoFrames); !get[bool](tb, following) {
+		t.Error("the log does not follow")
+	}
+}
