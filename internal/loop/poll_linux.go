@@ -162,6 +162,10 @@ func (p *poller) register(s *sock, events uint32) error {
 
 func (s *sock) read(buf []byte) ([]byte, bool, error) {
 	n, errno := recv(s.fd, buf)
+	// At an urgent byte, a pending signal looks like the end of the input. No further event would come.
+	for tries := 0; errno == unix.EAGAIN && s.more && tries < 100 && hasInput(s.fd); tries++ {
+		n, errno = recv(s.fd, buf)
+	}
 	switch {
 	case errno == unix.EAGAIN:
 		return nil, false, errWait

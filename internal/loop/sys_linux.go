@@ -85,6 +85,12 @@ func repeated(call uintptr, fd int, p unsafe.Pointer, a, b int) (int, unix.Errno
 	}
 }
 
+// hasInput reports whether a socket has input or EOF.
+func hasInput(fd int) bool {
+	ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
+	return ready > 0 || err != nil
+}
+
 // hasOutput reports whether a socket has output that is unsent or in flight.
 func hasOutput(fd int) bool {
 	var size int32
