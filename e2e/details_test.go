@@ -232,7 +232,7 @@ func TestNotifications(t *testing.T) {
 		c.expect("msgok")
 	}
 	tb.wait(`notified.at(-1) === "eve99: psst"`)
-	if n := get[int](tb, `notified.length`); n > 50 { // four in each round, after 1, 2, 4, 8 s and so on
+	if n := get[int](tb, `notified.length`); n > 50 { // four in each round, after ever longer pauses
 		t.Errorf("200 messages caused %d notifications", n)
 	}
 	tb.click("#notify")

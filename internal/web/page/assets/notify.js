@@ -11,11 +11,13 @@ import { mentions, ordered } from "./text.js";
 const supported = "Notification" in window && isSecureContext;
 
 /**
- * Milliseconds between two rounds of notifications. The pause doubles if several messages have
- * waited for it, up to the longest one. After a pause without new messages, the next round comes at once.
+ * Milliseconds between two rounds of notifications. Each round lengthens the pause, up to the
+ * longest one. After a pause without new messages, the next round comes at once.
  */
 const firstPause = 1000;
 const longestPause = 60_000;
+/** If the pause doubled, seven messages of an ordinary conversation could reach the longest one. */
+const growth = 1.25;
 
 /** Notifications in one round, for the newest private conversations. Strangers can start any number of them. */
 const maxPerRound = 3;
@@ -28,8 +30,6 @@ export class Notifier {
   #waiting = new Map();
   /** Does a round follow after the present pause? */
   #pausing = false;
-  /** Messages since the last round. */
-  #arrived = 0;
 
   /**
    * @param {Chat} chat
@@ -45,7 +45,6 @@ export class Notifier {
       // After a lost connection, the server may still reserve our name for the old one.
       const forUs = c.name || mentions(m.text, chat.me.name) || mentions(m.text, session.wanted);
       if (!this.#on || document.hasFocus() || !forUs) return;
-      this.#arrived++;
       this.#waiting.delete(c);
       this.#waiting.set(c, m);
       if (!this.#pausing) this.#round(firstPause);
@@ -71,15 +70,13 @@ export class Notifier {
       : "Notify me of private messages and of my name";
   }
 
-  /** @param {number} last the pause that has ended */
-  #round(last) {
-    const pause = this.#arrived > 1 ? Math.min(2 * last, longestPause) : firstPause;
-    this.#arrived = 0;
+  /** @param {number} pause */
+  #round(pause) {
     const unread = document.hasFocus() ? [] : [...this.#waiting].filter(([c]) => c.unread > 0);
     this.#waiting.clear();
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;
-    setTimeout(() => this.#round(pause), pause);
+    setTimeout(() => this.#round(Math.min(growth * pause, longestPause)), pause);
     const newest = unread.filter(([c]) => c.name).slice(-maxPerRound);
     for (const [c, m] of [...unread.filter(([c]) => !c.name), ...newest]) this.#show(c, m);
   }
