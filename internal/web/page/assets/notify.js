@@ -41,6 +41,7 @@ export class Notifier {
     this.#open = open;
     this.#button.hidden = !supported;
     this.#button.addEventListener("click", () => this.#toggle());
+    addEventListener("storage", () => this.#draw()); // all tabs share the setting
     chat.onunread = (c, m) => {
       // After a lost connection, the server may still reserve our name for the old one.
       const forUs = c.name || mentions(m.text, chat.me.name) || mentions(m.text, session.wanted);

@@ -8,6 +8,7 @@ test("a mention takes no notification away from private messages", async () => {
     window: globalThis,
     isSecureContext: true,
     HTMLElement: Object,
+    addEventListener() {},
     localStorage: { getItem: () => "yes" },
     document: { hasFocus: () => false, getElementById: () => ({ addEventListener() {} }) },
     Notification: class {
