@@ -39,6 +39,10 @@ export class Scroll {
     this.#listener = { scrolled, resized };
     box.addEventListener("scroll", () => this.check(), { passive: true });
     new ResizeObserver(resized).observe(box);
+    // Nobody scrolls a hidden page. It gets no events, so its heights may have changed and changed back.
+    document.addEventListener("visibilitychange", () => {
+      if (!document.hidden && box.scrollTop !== this.#last.top) resized();
+    });
     box.addEventListener("pointerdown", ({ target, button }) => {
       if (target === box && button === 0) this.held = true;
     });
