@@ -291,3 +291,18 @@ func TestSlowLinkCatchesUp(t *testing.T) {
 		}
 	})
 }
+
+// Without an ID to continue from, a catch-up would deliver the whole history.
+//
+// Rules: P-76
+func TestRefusedFirstHistory(t *testing.T) {
+	const help, login = "> help|supported stamp history|> history 1|", "|> login ann|loginok|> users|users ann"
+	run(t, []string{
+		help + "cmderr too many requests" + login + "|close",
+		help + "history 1|@5 2026-11-22T16:49:00.123Z msg bob old|> stamp|modeok|> history since 5|history 0" + login,
+	}, func(t *testing.T, u *uplink.Uplink) {
+		reach(t, u, uplink.Waiting)
+		next[uplink.Gap](t, u)
+		reach(t, u, uplink.Online)
+	})
+}

@@ -99,19 +99,22 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 	if !slices.Contains(v.status.Commands, "stamp") || !slices.Contains(v.status.Commands, "history") {
 		return true, nil
 	}
-	if !v.status.known && v.last == 0 {
+	first := v.last == 0 && (!v.status.known || !v.placed)
+	if first {
 		newest := v.ask(ctx, proto.Command{Verb: proto.History, Page: proto.Page{N: max(v.opts.Backlog, 1)}})
 		if newest.Err != nil {
 			return true, newest.Err
 		}
+		v.placed = true
 		v.pass(newest.Messages...)
-		if v.opts.Backlog > 0 {
+		if v.opts.Backlog > 0 && !v.status.known {
 			v.emit(Backlog(newest.Messages))
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
-	return v.conn.CatchUp(ctx, v.last, v.deliver)
+	gap, err = v.conn.CatchUp(ctx, v.last, v.deliver)
+	return gap || first, err
 }
 
 func (v *visit) login(ctx context.Context) error {
