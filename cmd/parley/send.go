@@ -13,6 +13,7 @@ import (
 
 	"parley/internal/chat"
 	"parley/internal/chat/uplink"
+	"parley/internal/terminal"
 )
 
 func newSend(w world) *cobra.Command {
@@ -72,7 +73,7 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			if !more {
 				return lines.Err()
 			}
-			line, err := chat.InputLine(lines.Text())
+			line, err := wholeLine(lines.Text(), text)
 			if err != nil {
 				return err
 			}
@@ -94,4 +95,12 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			}
 		}
 	}
+}
+
+// wholeLine is [chat.InputLine], but refuses a line whose end a terminal may have dropped.
+func wholeLine(line string, from io.Reader) (string, error) {
+	if len(line) >= terminal.LongestLine && asTerminal(from) != nil {
+		return "", terminal.ErrCut
+	}
+	return chat.InputLine(line)
 }

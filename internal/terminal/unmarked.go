@@ -2,6 +2,7 @@ package terminal
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"regexp"
 	"strings"
@@ -19,6 +20,12 @@ const (
 	// PasteStall is how long a paste may pause once it has been recognised.
 	PasteStall = 500 * time.Millisecond
 )
+
+// LongestLine is the length at which Linux silently cuts a line, unless the program edits it.
+const LongestLine = 4095
+
+// ErrCut is the reason to refuse a line of that length.
+var ErrCut = errors.New("the terminal has cut this long line; split it, or pipe it into parley send")
 
 // isText reports whether a key can be a part of a pasted text.
 func isText(key string) bool {

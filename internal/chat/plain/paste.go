@@ -152,6 +152,18 @@ func (d *display) withoutPastes(ctx context.Context, next func() (string, error)
 	}
 }
 
+// withoutCutLines refuses the lines whose end the terminal may have dropped.
+func (d *display) withoutCutLines(ctx context.Context, next func() (string, error)) func() (string, error) {
+	return func() (string, error) {
+		for {
+			if line, err := next(); len(line) < terminal.LongestLine {
+				return line, err
+			}
+			d.call(ctx, func() { d.println("! not sent: " + terminal.ErrCut.Error()) })
+		}
+	}
+}
+
 // discardBurst discards lines while they arrive faster than a person types, and counts them.
 func discardBurst(lines <-chan string) (count int) {
 	for gap := terminal.PasteGap; ; gap = terminal.PasteStall {

@@ -80,7 +80,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 		terminal.NotifySuspend(suspended)
 		defer signal.Stop(suspended)
 	} else if !opts.Script {
-		next = d.withoutPastes(ctx, next)
+		next = d.withoutCutLines(ctx, d.withoutPastes(ctx, next))
 	}
 	linked.Go(func() {
 		defer restore() // here it also follows a panic of this goroutine
