@@ -108,7 +108,7 @@ func (g *Grade) blocker() string {
 	}
 	for _, r := range g.results {
 		switch {
-		case r.Status != conform.Failed:
+		case r.Status != conform.Failed || r.overlooked:
 		case r.Kind == conform.Timeout && r.Cause == "":
 			return "the program does not answer; check: " + cmp.Or(r.Title, r.ID)
 		default:
@@ -205,6 +205,8 @@ type (
 		Broken  string        `json:"broken"`
 		Died    string        `json:"died"`
 		Results []checkResult `json:"results"`
+
+		Overlooked []string `json:"overlooked"`
 	}
 	checkResult struct {
 		ID      string         `json:"id"`
@@ -216,6 +218,8 @@ type (
 		Kind    conform.Kind   `json:"kind"`
 		Message string         `json:"message"`
 		Cause   string         `json:"cause"`
+
+		overlooked bool // the failure has not blocked other checks
 	}
 )
 
@@ -225,6 +229,9 @@ func (g *Grade) read(part *Part, file string) {
 	text, err := os.ReadFile(file)
 	if err == nil {
 		err = json.Unmarshal(text, &rep)
+	}
+	for i := range rep.Results {
+		rep.Results[i].overlooked = slices.Contains(rep.Overlooked, rep.Results[i].ID)
 	}
 	g.results, g.died = rep.Results, reason(rep.Died)
 	switch {

@@ -255,6 +255,22 @@ func TestHiddenCommandsCostNothing(t *testing.T) {
 	}
 }
 
+// A failure that the other checks overlook has not blocked them.
+func TestOverlookedFailureIsNoCause(t *testing.T) {
+	opts, _ := options(t)
+	opts.Course.Parts = []conform.Target{conform.Server}
+	submit(t, opts.Folder+"/alice", "project.toml", "[server]\nrun = 'report.json'", "report.json", `{"overlooked": ["answers"], "results": [
+		{"id": "answers", "status": "failed", "message": "two lines"}, {"id": "msg-reaches-others", "status": "failed", "message": "no sender"},
+		{"status": "skipped"}, {"status": "skipped"}, {"status": "skipped"}]}`)
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := class.Students[0].Grades[0].Remark(), "no sender; check: msg-reaches-others"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // A run that continues another one checks only what is new.
 func TestContinues(t *testing.T) {
 	opts, judges := options(t)
