@@ -28,6 +28,7 @@ func TestSignalAtAnUrgentByte(t *testing.T) {
 		for !done.Load() {
 			_ = unix.Tgkill(unix.Getpid(), thread, unix.SIGURG)
 			for began := time.Now(); time.Since(began) < 5*time.Microsecond; {
+				runtime.Gosched() // a sleep would take too long
 			}
 		}
 	})

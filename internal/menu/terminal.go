@@ -15,6 +15,9 @@ import (
 	"parley/proto"
 )
 
+// longestTyped is the length at which a Linux terminal silently truncates a line.
+const longestTyped = 4095
+
 // keyboard reads lines of input. It rejects lines that are too long to send.
 type keyboard struct {
 	in     *bufio.Reader // only the goroutine behind coming reads it

@@ -24,8 +24,8 @@ const (
 // LongestLine is the length at which Linux silently cuts a line, unless the program edits it.
 const LongestLine = 4095
 
-// ErrCut is the reason to refuse a line of that length.
-var ErrCut = errors.New("the terminal has cut this long line; split it, or pipe it into parley send")
+// ErrCut is the reason to refuse such a line.
+var ErrCut = errors.New("the terminal has cut this long line; split it, or use a pipe")
 
 // isText reports whether a key can be a part of a pasted text.
 func isText(key string) bool {
