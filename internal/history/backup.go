@@ -85,6 +85,9 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 	if err := replaceable(name); err != nil {
 		return 0, err
 	}
+	if isHeld(name+Old, "") {
+		return 0, fmt.Errorf("a server uses %s, which would be overwritten: stop it first", name+Old)
+	}
 	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+unfinished+"*")
 	if err != nil {
 		return 0, err
