@@ -223,6 +223,7 @@ func (l *link) measure() error {
 			r.history.Start(has.FirstID)
 		}
 		r.base = has.FirstID
+		r.first = idOf(r.base, max(has.First, 1))
 		r.delivered.move(at)
 	})
 	return l.fill(has.Last)

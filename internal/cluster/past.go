@@ -34,6 +34,11 @@ func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
 	}
 	stop := context.AfterFunc(l.ctx, cancel)
 	has, err := ask(ctx, l, l.nats.Extent)
+	a.room.opts.Do(func() {
+		if r := a.room; err == nil && has.FirstID == r.base {
+			r.first = max(r.first, idOf(r.base, has.First))
+		}
+	})
 	return &past{ctx: ctx, link: l, has: has}, func() { stop(); cancel() }, err
 }
 
@@ -81,7 +86,7 @@ func (p *past) read(from, to uint64, after, before int64) (next uint64, err erro
 // Before returns the newest n messages with IDs smaller than id.
 func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message, error) {
 	var first int64
-	if a.room.opts.Do(func() { first = a.room.base }); id <= first {
+	if a.room.opts.Do(func() { first = a.room.first }); id <= first {
 		return nil, nil // the log begins there
 	}
 	p, cancel, err := a.open(ctx)

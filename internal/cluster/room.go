@@ -42,6 +42,7 @@ type Room struct {
 	given   int                // the number in the newest given name
 
 	base    int64                    // the ID of the first line in that log
+	first   int64                    // that log has dropped all smaller IDs, and perhaps more
 	lag     uint64                   // entries that have not been delivered
 	pending map[string]*pendingBlock // our own blocks on their way through the log, by ID
 	count   uint64                   // of our own blocks so far
