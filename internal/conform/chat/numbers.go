@@ -373,6 +373,12 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 
 // catchesUp lets a busy reader read. It must get only the accepted messages, and then be busy no more.
 func catchesUp(t *conform.ServerT, reader *conform.Peer, accepted int) {
+	other := t.Login(reader.Who + "other")
+	other.Ignore()
+	if whisperAll(t, reader.Who+"first", other, []string{t.Text("hi")}) > 0 {
+		t.Fail(conform.WrongLine, "`msgok 1` for another recipient, for whom nothing waits", "that was busy too")
+	}
+	other.Leave()
 	t.Note("The client %s reads now.", reader.Who)
 	reader.Read()
 	for got := 0; got < accepted; {

@@ -74,6 +74,8 @@ func (c *chat) privmsg(m *member, arg string) string {
 		return "msgerr incorrect recipient"
 	case c.has("busy-at-once") && to.out.waiting() > maxAnswersWaiting/2:
 		return "msgerr recipient busy"
+	case c.has("busy-for-everybody") && slices.ContainsFunc(c.members, func(o *member) bool { return o.out.waiting() > maxOthersWaiting/4 }):
+		return "msgerr recipient busy"
 	case c.has("busy-for-ever") && (to.busy || to.out.waiting() > maxOthersWaiting/4):
 		to.busy = true
 		return "msgerr recipient busy"

@@ -152,6 +152,7 @@ var chatFlaws = []flaw{
 	{"outbox-of-2-mib", proto.P71, "outbox-limit", "disconnects a client only if 2 MiB wait for it"},
 	{"busy-at-once", proto.P71, "outbox-limit", "refuses private messages if 32 KiB wait for their recipient"},
 	{"busy-for-ever", proto.P71, "outbox-limit", "refuses private messages to a client that was behind once"},
+	{"busy-for-everybody", proto.P71, "outbox-limit", "refuses all private messages while one client is behind"},
 	{"outbox-counts-only-public", proto.P71, "outbox-limit", "stores any amount of private messages for a client that does not read"},
 	{"write-timeout-of-1-s", proto.P71, "write-timeout", "disconnects a client that has read nothing for one second"},
 	{"write-timeout-of-1-h", proto.P71, "write-timeout", "waits an hour for a client that reads nothing"},
