@@ -23,6 +23,8 @@ type link interface {
 	write(iov [][]byte) (n int, all bool, err error)
 	// busy reports whether write must wait for room.
 	busy() bool
+	// retry prepares a write of output that has waited for a while.
+	retry()
 	// endStream sends EOF behind the written bytes or, if dropped, discards those that
 	// are not sent yet. close then closes the connection and calls closed in the loop.
 	endStream(dropped bool)
@@ -253,6 +255,7 @@ func (c *Conn) nextAlarm() time.Time {
 // when there is much, but a slow reader has taken bytes all the time (P-71c).
 func (c *Conn) tryAgain() {
 	if c.lacksRoom() {
+		c.link.retry()
 		c.writable = true
 		c.write()
 		c.Touch()

@@ -210,6 +210,12 @@ func (s *sock) write(iov [][]byte) (n int, all bool, err error) {
 
 func (*sock) busy() bool { return false }
 
+func (s *sock) retry() {
+	if s.pieces.Retry() {
+		s.pieces.Limit(uintptr(s.fd))
+	}
+}
+
 func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }
 
 func (s *sock) close(_ bool, closed func()) {

@@ -86,7 +86,7 @@ func (p *Patient) Write(b []byte) (written int, err error) {
 		n, err := p.Conn.Write(b[written:])
 		if written += n; n > 0 {
 			idle = 0
-			p.count(n)
+			p.adjust(func() bool { return p.pieces.Wrote(n) })
 		}
 		switch {
 		case err == nil:
@@ -96,15 +96,17 @@ func (p *Patient) Write(b []byte) (written int, err error) {
 			if idle++; idle == attempts {
 				return written, err
 			}
+			p.adjust(p.pieces.Retry)
 		}
 	}
 	return written, nil
 }
 
-func (p *Patient) count(written int) {
+// adjust changes pieces, and sets the limit of the socket if that is necessary.
+func (p *Patient) adjust(change func() bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.pieces.Wrote(written) {
+	if change() {
 		p.control(p.pieces.Limit)
 	}
 }

@@ -9,3 +9,5 @@ func bequeath(uintptr, net.KeepAliveConfig) {}
 
 // limitUnsent does nothing: only Linux needs [Pieces].
 func limitUnsent(uintptr, int) {}
+
+func notSent(int) uint32 { return 0 }
