@@ -44,7 +44,7 @@ there is no answer.`,
 			err := f.withUplink(cmd.Context(), args[0], func(ctx context.Context, u *uplink.Uplink) error {
 				return sendLines(ctx, u, to, text)
 			})
-			if keyboard := asTerminal(text); err != nil && keyboard != nil && cmd.Context().Err() == nil {
+			if keyboard := asTerminal(text); err != nil && keyboard != nil && !inBackground(keyboard) && cmd.Context().Err() == nil {
 				if lines := discardPaste(keyboard); lines > 0 {
 					return fmt.Errorf("%w; %s not sent either", err, chat.Count(lines, "further line"))
 				}
@@ -99,7 +99,7 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 
 // wholeLine is [chat.InputLine], but refuses a line whose end a terminal may have dropped.
 func wholeLine(line string, from io.Reader) (string, error) {
-	if len(line) >= terminal.LongestLine && asTerminal(from) != nil {
+	if len(line) == terminal.LongestLine && asTerminal(from) != nil {
 		return "", terminal.ErrCut
 	}
 	return chat.InputLine(line)

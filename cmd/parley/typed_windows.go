@@ -10,6 +10,8 @@ func flushKeys(f *os.File) error {
 	return windows.FlushConsoleInputBuffer(windows.Handle(f.Fd()))
 }
 
+func inBackground(*os.File) bool { return false }
+
 // columns returns the width of a terminal, or 0 if the system does not say.
 func columns(f *os.File) int {
 	var info windows.ConsoleScreenBufferInfo

@@ -59,6 +59,7 @@ type Chat struct {
 	ring     bool
 	rang     time.Time
 	quits    int
+	skipped  int // further lines of a paste that /quit has stopped
 }
 
 // New returns a chat whose uplink does not run yet.

@@ -74,7 +74,7 @@ func (c *Chat) Unsent() error {
 	if len(c.unsent) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s %w, the first: %s", Count(len(c.unsent), "message"), ErrLeft, Clip(c.unsent[0].Text, 200))
+	return fmt.Errorf("%s %w, the first: %s", Count(len(c.unsent)+c.skipped, "message"), ErrLeft, Clip(c.unsent[0].Text, 200))
 }
 
 func (c *Chat) fail(e *Entry, err error) {
@@ -154,6 +154,9 @@ func (c *Chat) StopPaste() {
 	if p := c.Paste; p != nil {
 		c.Paste = nil
 		c.withdraw(p.request, "stopped")
+		if c.quits > 0 {
+			c.skipped = len(p.Lines) - p.Sent - 1
+		}
 		c.tell("You stopped the paste at line %d of %d.", p.Sent+1, len(p.Lines))
 	}
 }

@@ -22,6 +22,7 @@ const (
 )
 
 // LongestLine is the length at which Linux silently cuts a line, unless the program edits it.
+// A longer line shows that this terminal cuts nothing.
 const LongestLine = 4095
 
 // ErrCut is the reason to refuse such a line.

@@ -156,7 +156,7 @@ func (d *display) withoutPastes(ctx context.Context, next func() (string, error)
 func (d *display) withoutCutLines(ctx context.Context, next func() (string, error)) func() (string, error) {
 	return func() (string, error) {
 		for {
-			if line, err := next(); len(line) < terminal.LongestLine {
+			if line, err := next(); len(line) != terminal.LongestLine {
 				return line, err
 			}
 			d.call(ctx, func() { d.println("! not sent: " + terminal.ErrCut.Error()) })

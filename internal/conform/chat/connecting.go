@@ -188,12 +188,16 @@ func refusesUnknown(t *conform.ServerT) bool {
 	t.Note("That is no help. Perhaps the server answers another command.")
 	f, bob := begins("dance", "cmderr"), t.Dial("bob")
 	defer bob.Ignore()
-	bob.Send(f.Command)
-	line, ok := filled(bob, t.Timeout())
-	if ok = ok && f.Is(line); ok {
-		t.FenceWith(f)
+	for range 2 { // a refusal that ends the connection, or has a second line, is no fence
+		if !bob.TrySend(f.Command + "\n") {
+			return false
+		}
+		if line, ok := filled(bob, t.Timeout()); !ok || !f.Is(line) {
+			return false
+		}
 	}
-	return ok
+	t.FenceWith(f)
+	return true
 }
 
 // answersOther reports whether a server that does not answer help answers another

@@ -205,7 +205,8 @@ export class LogView {
     this.#restorePosition();
     // A log in sight stops only for many missed messages. Without the focus it may be on a projector, where nobody clicks.
     this.#follow(switched || !this.#inSight || (many && document.hasFocus()) ? firstNew : undefined);
-    this.#inSight = c.complete || c.messages.length > 0;
+    // A page that returns from the background may have to connect before it has the missed messages.
+    this.#inSight = (c.complete || c.messages.length > 0) && (this.#inSight || this.#session.ready);
     this.#drawEmpty(c);
     this.#newest = c.messages.at(-1);
     this.#loadMore();
