@@ -156,4 +156,7 @@ func TestRetentionAppliesToMemory(t *testing.T) {
 	if got := history(t, one, proto.Page{Range: proto.Since, ID: one.History().Newest() - 1, N: 10}); got != "history 0 gap\n" {
 		t.Errorf("got %q", got)
 	}
+	if got := history(t, one, proto.Page{Range: proto.Since, ID: one.History().Newest(), N: 10}); got != "history 0\n" {
+		t.Errorf("a client that has seen all got %q", got)
+	}
 }

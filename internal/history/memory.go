@@ -49,6 +49,7 @@ type memory struct {
 	lines   int
 	bytes   int
 	lost    int64 // a client that has seen no later ID may have missed messages
+	dropped int64 // the newest ID that drop has removed
 }
 
 // add appends a batch. Then it drops the oldest ones that exceed the limits, but none that
@@ -78,6 +79,7 @@ func (m *memory) isFull(n int) bool {
 
 // drop drops the oldest batch.
 func (m *memory) drop() {
+	m.dropped = m.batches[0].last()
 	m.release(m.batches[0])
 	m.batches[0] = nil // else its lines stay in memory
 	m.batches = m.batches[1:]

@@ -60,6 +60,7 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	h.expire()
 	recent := h.memory.find(after, before, p.N, !since)
 	oldest := h.memory.oldest()
+	complete := h.MaxAge != 0 && after > 0 && after == h.memory.dropped // the archive would suspect a gap
 	h.mu.Unlock()
 	found := between(recent, after, before)
 	var older []Message
@@ -72,7 +73,7 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 		if errors.Is(err, ErrUnreachable) && (len(found) > 0 || p.Range == proto.Newest) {
 			err = nil // only an empty block of older messages claims that the history starts here
 		}
-	case since && after+1 < oldest:
+	case since && after+1 < oldest && !complete:
 		older, err = h.archive.After(ctx, after, p.N)
 		older = slices.DeleteFunc(older, func(m Message) bool { return m.Stamp.ID >= min(before, oldest) })
 		lost = h.archive.Lost(ctx) // asked last: what was dropped meanwhile counts
