@@ -122,27 +122,35 @@ func TestOlderMessagesWhilePartitioned(t *testing.T) {
 	}
 }
 
-// Each page begins with such a query, and a class opens the page at once.
-func TestYoungHistoryIsNotReadFromNATS(t *testing.T) {
+// Each page begins with such a query, and a class opens the page at once. A log is short while it is
+// young, and when its retention has dropped the rest.
+func TestShortHistoryIsNotReadFromNATS(t *testing.T) {
 	const queries = 50
-	nats := startNATS(t, t.TempDir(), 0)
-	one := open(t, nats, cluster.Options{})
-	join(t, one).says("hello")
-	requests := func() int64 {
-		stats, err := nats.Varz(nil)
-		if err != nil {
-			t.Fatal(err)
+	for _, said := range []int{2, 5} {
+		nats := startNATS(t, t.TempDir(), 0)
+		var opts cluster.Options
+		opts.Retention.Lines = 2
+		a := join(t, open(t, nats, opts))
+		for range said {
+			a.says("hello")
 		}
-		return stats.InMsgs
-	}
-	before := requests()
-	for range queries {
-		if got := history(t, one, proto.Page{N: 100}); !strings.HasPrefix(got, "history 1\n") {
-			t.Fatalf("got %q", got)
+		later := open(t, nats, opts)
+		requests := func() int64 {
+			stats, err := nats.Varz(nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return stats.InMsgs
 		}
-	}
-	if n := requests() - before; n >= 2*queries { // one is the fence of P-84
-		t.Errorf("%d requests to NATS for %d queries", n, queries)
+		before := requests()
+		for range queries {
+			if got := history(t, later, proto.Page{N: 100}); !strings.HasPrefix(got, "history 2\n") {
+				t.Fatalf("got %q", got)
+			}
+		}
+		if n := requests() - before; n >= 2*queries { // one is the fence of P-84
+			t.Errorf("after %d messages: %d requests to NATS for %d queries", said, n, queries)
+		}
 	}
 }
 
