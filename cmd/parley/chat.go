@@ -8,7 +8,6 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"parley/internal/chat"
 	"parley/internal/chat/plain"
@@ -95,12 +94,4 @@ func (f *chatFlags) run(ctx context.Context, w world, name, address string) (err
 		return exitError{err, exitFailed}
 	}
 	return failIfRefused(err)
-}
-
-// asTerminal returns a stream's file if it is a terminal, and not just any device.
-func asTerminal(stream any) *os.File {
-	if file, ok := stream.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
-		return file
-	}
-	return nil
 }

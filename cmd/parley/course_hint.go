@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -75,8 +74,8 @@ func (w world) hints(ctx context.Context, args []string) (hints []string, err er
 // showHints shows the first hint. On a terminal, the user can ask for the next ones.
 func (w world) showHints(ctx context.Context, hints []string) {
 	fmt.Fprintln(w.out, hints[0])
-	keyboard, ok := w.in.(*os.File)
-	if !ok || !isTerminal(keyboard) || w.terminal(w.out) == nil {
+	keyboard := asTerminal(w.in)
+	if keyboard == nil || w.terminal(w.out) == nil {
 		return
 	}
 	lines := bufio.NewReader(keyboard)

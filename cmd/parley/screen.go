@@ -2,7 +2,6 @@ package main
 
 import (
 	"io"
-	"os"
 	"strings"
 )
 
@@ -19,9 +18,9 @@ func (w world) getenv(name string) string {
 // terminal returns out if it is a terminal that understands control sequences, else
 // nil. Only Windows Terminal sets WT_SESSION, and no TERM.
 func (w world) terminal(out io.Writer) io.Writer {
-	file, ok := out.(*os.File)
+	file := asTerminal(out)
 	term := w.getenv("TERM") + w.getenv("WT_SESSION")
-	if !ok || !isTerminal(file) || term == "" || term == "dumb" {
+	if file == nil || term == "" || term == "dumb" {
 		return nil
 	}
 	return file

@@ -44,8 +44,8 @@ there is no answer.`,
 			err := f.withUplink(cmd.Context(), args[0], func(ctx context.Context, u *uplink.Uplink) error {
 				return sendLines(ctx, u, to, text)
 			})
-			if keyboard := asTerminal(text); err != nil && keyboard != nil && !inBackground(keyboard) && cmd.Context().Err() == nil {
-				if lines := discardPaste(keyboard); lines > 0 {
+			if err != nil && cmd.Context().Err() == nil {
+				if lines := discardPaste(text); lines > 0 {
 					return fmt.Errorf("%w; %s not sent either", err, chat.Count(lines, "further line"))
 				}
 			}

@@ -4,47 +4,51 @@ import (
 	"bufio"
 	"io"
 	"os"
-	"time"
+
+	"golang.org/x/term"
 
 	"parley/internal/terminal"
 )
 
+// asTerminal returns a stream's file if it is a terminal, and not just any device.
+func asTerminal(stream any) *os.File {
+	if file, ok := stream.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
+		return file
+	}
+	return nil
+}
+
+// columns returns the width of a terminal, or 0 if the system does not say.
+func columns(file *os.File) int {
+	width, _, _ := term.GetSize(int(file.Fd()))
+	return width
+}
+
 // discardTyped returns a function that discards unread keys of a terminal, also those of
 // an incomplete line. It returns nil if in is not a terminal.
 func discardTyped(in io.Reader) func() {
-	file, ok := in.(*os.File)
-	if !ok || !isTerminal(file) {
+	keyboard := asTerminal(in)
+	if keyboard == nil {
 		return nil
 	}
-	return func() { _ = flushKeys(file) } // if it fails, the keys stay visible
+	return func() { _ = flushKeys(keyboard) } // if it fails, the keys stay visible
 }
 
 // discardPaste reads a terminal until it pauses, and returns the number of lines. Otherwise the
 // shell would run the rest of a paste. The last read ends with the program.
-func discardPaste(keyboard *os.File) (count int) {
-	lines := make(chan struct{})
+func discardPaste(in io.Reader) (count int) {
+	keyboard := asTerminal(in)
+	if keyboard == nil || terminal.InBackground(keyboard) {
+		return 0
+	}
+	lines := make(chan string)
 	go func() {
 		defer close(lines)
 		for in := bufio.NewScanner(keyboard); in.Scan(); {
-			lines <- struct{}{}
+			lines <- in.Text()
 		}
 	}()
-	for {
-		select {
-		case _, more := <-lines:
-			if more {
-				count++
-				continue
-			}
-		case <-time.After(terminal.PasteStall):
-		}
-		_ = flushKeys(keyboard) // a last line without its line break
-		return count
-	}
-}
-
-// isTerminal reports whether a file can be a terminal.
-func isTerminal(file *os.File) bool {
-	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
+	count = terminal.DiscardBurst(lines, terminal.PasteStall)
+	_ = flushKeys(keyboard) // a last line without its line break
+	return count
 }

@@ -8,7 +8,3 @@ import (
 )
 
 func flushKeys(*os.File) error { return errors.ErrUnsupported }
-
-func inBackground(*os.File) bool { return false }
-
-func columns(*os.File) int { return 0 }

@@ -9,3 +9,6 @@ func NotifySuspend(chan<- os.Signal) {}
 
 // Suspend does nothing, because this system has no job control.
 func Suspend(bool) {}
+
+// InBackground reports false, because this system has no job control.
+func InBackground(*os.File) bool { return false }

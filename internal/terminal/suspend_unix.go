@@ -31,3 +31,10 @@ func Suspend(typed bool) {
 		<-continued
 	}
 }
+
+// InBackground reports whether a read of a terminal would stop the process.
+func InBackground(f *os.File) bool {
+	own, _ := unix.Getpgid(0)
+	foreground, err := unix.IoctlGetInt(int(f.Fd()), unix.TIOCGPGRP)
+	return err == nil && foreground != own
+}

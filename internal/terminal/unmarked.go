@@ -21,6 +21,24 @@ const (
 	PasteStall = 500 * time.Millisecond
 )
 
+// DiscardBurst discards lines while they arrive faster than a person types, and counts them. It waits
+// first for the first line, and [PasteStall] for each further one.
+func DiscardBurst(lines <-chan string, first time.Duration) (count int) {
+	for gap := first; ; gap = PasteStall {
+		select {
+		case _, ok := <-lines:
+			if !ok {
+				return count
+			}
+			count++
+		case <-time.After(gap):
+			if len(lines) == 0 { // on a busy machine, both can be ready
+				return count
+			}
+		}
+	}
+}
+
 // LongestLine is the length at which Linux silently cuts a line, unless the program edits it.
 // A longer line shows that this terminal cuts nothing.
 const LongestLine = 4095

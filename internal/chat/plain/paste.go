@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 	"unicode/utf8"
 
 	"parley/internal/chat"
@@ -137,7 +136,7 @@ func (d *display) withoutPastes(ctx context.Context, next func() (string, error)
 	}()
 	return func() (string, error) {
 		for line := range lines {
-			more := discardBurst(lines)
+			more := terminal.DiscardBurst(lines, terminal.PasteGap)
 			if more == 0 {
 				return line, nil
 			}
@@ -160,23 +159,6 @@ func (d *display) withoutCutLines(ctx context.Context, next func() (string, erro
 				return line, err
 			}
 			d.call(ctx, func() { d.println("! not sent: " + terminal.ErrCut.Error()) })
-		}
-	}
-}
-
-// discardBurst discards lines while they arrive faster than a person types, and counts them.
-func discardBurst(lines <-chan string) (count int) {
-	for gap := terminal.PasteGap; ; gap = terminal.PasteStall {
-		select {
-		case _, ok := <-lines:
-			if !ok {
-				return count
-			}
-			count++
-		case <-time.After(gap):
-			if len(lines) == 0 { // on a busy machine, both can be ready
-				return count
-			}
 		}
 	}
 }
