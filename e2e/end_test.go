@@ -13,6 +13,7 @@ func TestEndComesIntoSight(t *testing.T) {
 	c.lines(0, 40)
 	tb := s.open(360, 340)
 	tb.waitText("line 39")
+	tb.do(twoFrames)
 	tb.run(`document.querySelector("#log").scrollTop -= 100`)
 	tb.wait(`!document.querySelector("#latest").hidden`)
 	tb.do(chromedp.EmulateViewport(360, 640))

@@ -1,6 +1,9 @@
 package e2e
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // TestHeightOfAHiddenLog makes the log higher and lower again without a frame, as a status line
 // does during a reconnect in the background. Nobody has scrolled.
@@ -19,4 +22,24 @@ func TestHeightOfAHiddenLog(t *testing.T) {
 	if tb.do(twoFrames); !get[bool](tb, following) {
 		t.Error("the log no longer follows")
 	}
+}
+
+// TestReturnBeforeTheConnection shows a frozen page before it has its connection again. The missed
+// messages are fewer than a log in sight would stop for, but more than the window shows.
+func TestReturnBeforeTheConnection(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c, n := s.dial(), s.proxy()
+	c.lines(0, 1)
+	tb := s.open(360, 340)
+	tb.waitText("line 0")
+	n.block(true)
+	tb.run(window + `put("away"); document.dispatchEvent(new Event("freeze"))`)
+	for _, word := range []string{"one ", "two ", "three "} {
+		c.request("msg "+strings.Repeat(word, 100), "msgok")
+	}
+	tb.run(`put("in front")`)
+	tb.do(twoFrames)
+	n.block(false)
+	tb.run(`dispatchEvent(new Event("online"))`)
+	tb.wait(`document.querySelector("#latest").textContent === "3 new ↓"`)
 }

@@ -32,3 +32,18 @@ func TestSendLeavesNoPaste(t *testing.T) {
 		t.Errorf("the shell gets %q", left)
 	}
 }
+
+// A read of the terminal would stop a job in the background.
+func TestSendFailsInTheBackground(t *testing.T) {
+	t.Parallel()
+	job := exec.CommandContext(t.Context(), "bash", "-mc", `parley send 127.0.0.1:1 & wait $!; echo "code $?"`)
+	screen, err := pty.Start(job)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer screen.Close()
+	said, _ := io.ReadAll(screen) // ends with an error when the job has ended
+	if job.Wait(); !strings.Contains(string(said), "code 2") {
+		t.Errorf("it says %q", said)
+	}
+}

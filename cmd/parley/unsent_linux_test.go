@@ -18,6 +18,20 @@ func TestChatNamesUnsentMessagesAtItsEnd(t *testing.T) {
 	}
 }
 
+func TestChatCountsTheRestOfAPasteAtItsEnd(t *testing.T) {
+	t.Parallel()
+	address, kill := serveChat(t)
+	c := joinChat(t, "alice", address)
+	kill()
+	c.shows("No connection")
+	c.press(pasteStart + "one\rtwo\rthree\rfour" + pasteEnd)
+	c.shows(`Send 4 lines`)
+	c.press("\r")
+	c.shows(`0/4`)
+	c.press("\x04")
+	c.shows(`parley: 4 messages perhaps not sent, the first: one`)
+}
+
 func TestChatPlainSaysThatALineWaits(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t, "--text-rate", "100")

@@ -56,6 +56,16 @@ func TestBareServerPassesNothingOptional(t *testing.T) {
 	}
 }
 
+// The second line of each refusal would fail all checks that used the refusal as their fence.
+func TestRefusalOfTwoLinesIsNoFence(t *testing.T) {
+	report := run(t, chat.Checks(), conform.Options{
+		Address: startWrong(t, "own-help-and-hint"), Timeout: time.Second, Step: 20, Only: []string{"answers"},
+	})
+	if r := report.Results[len(report.Results)-1]; r.Status != conform.Failed {
+		t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+	}
+}
+
 // A server whose only mistake is in help fails the check of help, and no other.
 func TestOnlyHelpIsWrong(t *testing.T) {
 	for _, flaw := range []string{"no-help", "own-help"} {

@@ -179,7 +179,7 @@ func (w *wrong) answer(g *guest, line string) string {
 		return ""
 	case command == "help" && w.flaw == "no-help":
 		return ""
-	case command == "help" && w.flaw == "own-help":
+	case command == "help" && strings.HasPrefix(w.flaw, "own-help"):
 		return "Commands: login msg privmsg users help"
 	case command == "help":
 		return "supported login msg privmsg users help joke"
@@ -195,6 +195,8 @@ func (w *wrong) answer(g *guest, line string) string {
 		return w.whisper(g, argument)
 	case strings.HasPrefix(w.flaw, "inbox"):
 		return w.sync(g, command)
+	case w.flaw == "own-help-and-hint":
+		return "cmderr command not supported\nTry help."
 	case w.flaw == "latin-1":
 		return "cmderr kommandoen st\xf8ttes ikke"
 	}
