@@ -65,7 +65,7 @@ const httpNotAllowed = "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n" +
 // Accept returns the next connection that has a place, as a [visitor].
 func (v *visits) Accept() (net.Conn, error) {
 	for {
-		nc, err := v.Listener.Accept()
+		nc, err := v.svc.next(v.Listener)
 		if err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"log/slog"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"runtime"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -204,5 +206,25 @@ func TestRequestsTakeTurns(t *testing.T) {
 	}
 	if turns < requests/4 {
 		t.Errorf("we ran %d times during %d requests", turns, requests)
+	}
+}
+
+// flaky is a listener that fails with each of its errors in turn.
+type flaky struct {
+	pipes
+	errs []error
+}
+
+func (f *flaky) Accept() (_ net.Conn, err error) {
+	err, f.errs = f.errs[0], f.errs[1:]
+	return nil, err
+}
+
+// Go's HTTP server ends for good after most errors of accept, such as a lack of memory.
+func TestPageOutlivesFailedAccept(t *testing.T) {
+	s := &Server{log: slog.New(slog.DiscardHandler)}
+	v := &visits{&flaky{errs: []error{syscall.ENOMEM, net.ErrClosed}}, &service{server: s}, newGate(1, Admission{})}
+	if err := s.newHTTP(nil, time.Hour, s.ignoreBodies).Serve(v); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("the page has ended with %v", err)
 	}
 }

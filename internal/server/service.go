@@ -92,24 +92,30 @@ func (svc *service) serve() error {
 			return s.admit(svc, c, remote, false, s.gate.enter(remote.Addr(), false))
 		}, pauses.after)
 	default:
-		svc.accepting.Go(func() { svc.accept(pauses) })
+		svc.accepting.Go(svc.accept)
 	}
 	return nil
 }
 
 // accept accepts connections that the loop does not poll.
-func (svc *service) accept(pauses *pauses) {
+func (svc *service) accept() {
 	for {
-		nc, err := svc.listener.AcceptTCP()
-		switch {
-		case err == nil:
-			pauses.next = minPause
-			svc.welcome(nc)
-		case errors.Is(err, net.ErrClosed):
+		nc, err := svc.next(svc.listener)
+		if err != nil {
 			return
-		default:
-			time.Sleep(pauses.after(err))
 		}
+		svc.welcome(nc.(*net.TCPConn))
+	}
+}
+
+// next returns the next connection of ln. It fails only if ln is closed.
+func (svc *service) next(ln net.Listener) (net.Conn, error) {
+	for pauses := (pauses{svc, minPause}); ; {
+		nc, err := ln.Accept()
+		if err == nil || errors.Is(err, net.ErrClosed) {
+			return nc, err
+		}
+		time.Sleep(pauses.after(err))
 	}
 }
 
