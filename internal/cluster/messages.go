@@ -217,6 +217,7 @@ func (l *link) measure() error {
 		case at > has.Last:
 			r.opts.Log.Error("NATS has lost messages that it had acknowledged", "last", has.Last, "delivered", at)
 		case at+1 < has.First: // the log has dropped what our members have missed
+			at = has.First - 1
 			r.history.Start(idOf(has.FirstID, has.First))
 		}
 		if r.base != has.FirstID {

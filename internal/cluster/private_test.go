@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"parley/internal/cluster"
 	"parley/internal/hub"
@@ -197,4 +198,22 @@ func TestWaitingPrivateMessagesTakeTurns(t *testing.T) {
 			t.Errorf("only %d of %d messages have waited for a turn", turns, messages)
 		}
 	})
+}
+
+// A private message waits for earlier public ones, but not for those that have expired.
+func TestPrivateMessageAfterExpiredOnes(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	wire := newCable(t, nats)
+	one := open(t, nats, cluster.Options{Node: "one"})
+	two := open(t, nats, cluster.Options{Node: "two", URLs: wire.url(), Grace: 100 * time.Millisecond})
+	a, b := join(t, one), join(t, two)
+	wire.cut()
+	eventually(t, "two is apart", func() bool { return two.Partitioned() != nil })
+	a.says("soon gone")
+	one.Delete(1)
+	wire.heal()
+	eventually(t, "two is together", func() bool { return two.Partitioned() == nil })
+	if err := a.whispers(b.name, "psst"); err != nil {
+		t.Error(err)
+	}
 }
