@@ -158,8 +158,9 @@ export const plain = (text) => text.replace(directions, "");
 
 const rightToLeft = /(?=[\p{L}\p{N}])[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]/u;
 /** Only ASCII and visible letters separate words. Any other character may have no width, such as U+FFFC. */
-const gap = String.raw`(?:(?![ -~])[\P{L}\p{DI}])*`;
-const splitWord = new RegExp(String.raw`[\w\p{LC}]${gap}\p{Bidi_Control}${gap}[\w\p{LC}]`, "u");
+const gap = String.raw`(?:(?![ -~])[\P{L}\p{DI}])`;
+/** It tries only the first mark of a gap. Otherwise it would read the gap again for each one. */
+const splitWord = new RegExp(String.raw`[\w\p{LC}](?:(?!\p{Bidi_Control})${gap})*\p{Bidi_Control}${gap}*[\w\p{LC}]`, "u");
 
 /** Within more than 60 nested changes of direction, browsers ignore the direction of a link. */
 const maxDirections = 50;

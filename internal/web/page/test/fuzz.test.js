@@ -118,3 +118,12 @@ for (const [name, work] of Object.entries(functions)) {
     }
   });
 }
+
+test("many marks of direction cost no more than one", () => {
+  const least = (marks) => {
+    const text = `a${"\u200f".repeat(marks)}${"¡".repeat(8000)} \u05d0`;
+    return Math.min(...Array.from({ length: 5 }, () => cost(() => Array(20).fill(text).map(ordered))));
+  };
+  const [one, many] = [least(1), least(50)];
+  assert.ok(many < 5 * one + 10, `${many} ms, and ${one} ms with one mark`);
+});
