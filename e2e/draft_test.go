@@ -136,3 +136,18 @@ func TestDraftChangesTwice(t *testing.T) {
 		t.Error("the log no longer follows")
 	}
 }
+
+// TestCompletionStaysInItsConversation presses Tab in a private draft, and again in the public one.
+func TestCompletionStaysInItsConversation(t *testing.T) {
+	s := serve(t)
+	s.user("bob")
+	tb := s.open(1280, 800)
+	tb.click("#people-list button")
+	tb.do(chromedp.KeyEvent("secret b\t"))
+	tb.wait(draft + ` === "secret bob "`)
+	tb.click("#conversations-list button")
+	tb.do(chromedp.KeyEvent("\t"))
+	if got := get[string](tb, draft); got != "" {
+		t.Errorf("the public draft is %q", got)
+	}
+}

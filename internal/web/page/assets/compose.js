@@ -39,6 +39,10 @@ export class ComposeView {
       this.#rejected = false;
       this.#changed();
     });
+    // A click may open another conversation, and the next Tab would put this draft there.
+    text.addEventListener("blur", () => {
+      this.#completion = null;
+    });
     text.addEventListener("beforeinput", (event) => {
       // Keyboards report Enter in different ways, but all of them insert a line break.
       const enter = event.inputType === "insertLineBreak";
