@@ -363,11 +363,12 @@ export class Chat {
 
   /**
    * Moves a message that was not sent to the end, where the user sees it.
-   * @param {Conversation} c
+   * @param {Conversation} conversation
    * @param {Message} m
    * @param {string} why
    */
-  refuse(c, m, why) {
+  refuse({ name }, m, why) {
+    const c = this.conversation(name); // the user may have closed it
     c.remove(m);
     m.at = c.newest;
     m.state = "refused";
