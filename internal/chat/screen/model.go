@@ -152,7 +152,7 @@ func (m *model) adapt(msg tea.Msg) {
 
 // markRead counts visible entries as read, and marks where the user falls behind.
 func (m *model) markRead() {
-	if !m.away && m.chatWidth > 0 {
+	if !m.away && m.chatWidth > 0 && m.popup() == nil {
 		_, seen := m.Current.Span()
 		if m.tab().held {
 			_, seen = m.tab().visible()

@@ -424,3 +424,12 @@ func TestPrivateTextStaysPrivate(t *testing.T) {
 		}
 	}
 }
+
+func TestMessageBehindPopupIsUnread(t *testing.T) {
+	m := online(80, 12)
+	m.hearLines(0, 20)
+	m.keys("/msg bob hi")
+	m.hear("msg", "bea", "covered")
+	m.keys("<enter>")
+	m.shows(t, `everyone +\(1\)`)
+}
