@@ -103,6 +103,9 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	jobs.SetLimit(opts.Jobs)
 	for _, task := range tasks {
 		jobs.Go(func() error {
+			if ctx.Err() != nil { // grading would first delete the old result
+				return ctx.Err()
+			}
 			program := task.student + ", " + string(task.part.Name)
 			progress.begin(program)
 			if err := opts.grade(ctx, &task); err != nil {

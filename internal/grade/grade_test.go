@@ -315,6 +315,24 @@ func TestContinues(t *testing.T) {
 	points(1, "after a build that took too long")
 }
 
+// A teacher who notices a wrong setting and interrupts the run keeps the grades that it has not reached.
+func TestInterruptKeepsOtherGrades(t *testing.T) {
+	opts, judges := options(t)
+	for _, name := range []string{"alice", "bob"} {
+		submit(t, filepath.Join(opts.Folder, name), "project.toml", runs, "report.json", report(conform.Passed, ""))
+	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	wrong := opts
+	wrong.Flags, wrong.Progress = []string{"--seed", "2"}, func(grade.Progress) { interrupt() }
+	_, _ = grade.Run(t.Context(), opts)
+	_, _ = grade.Run(ctx, wrong)
+	*judges = 0
+	if _, err := grade.Run(t.Context(), opts); err != nil || *judges != 1 {
+		t.Errorf("got %d judges, %v; want one, for alice", *judges, err)
+	}
+}
+
 // A student has the same maximum alone as in the class.
 func TestOnlyKeepsMaximum(t *testing.T) {
 	opts, _ := options(t)
