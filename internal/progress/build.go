@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"parley/internal/conform/drive"
 )
 
 // Run runs a command in a folder until it ends or ctx does.
@@ -15,7 +17,7 @@ func Run(ctx context.Context, folder string, command []string, output io.Writer)
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = folder, output, output
 	cmd.WaitDelay = time.Second // a process that it has left may keep the output open
-	if err := cmd.Run(); !errors.Is(err, exec.ErrWaitDelay) {
+	if err := drive.RunSparing(cmd); !errors.Is(err, exec.ErrWaitDelay) {
 		return err
 	}
 	return nil

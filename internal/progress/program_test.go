@@ -1,10 +1,14 @@
 package progress_test
 
 import (
+	"context"
 	"errors"
+	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -46,6 +50,28 @@ func TestBuildLeavesAProcess(t *testing.T) {
 	p := &progress.Program{Folder: t.TempDir(), Course: course.Default(), Command: course.Program{Build: "while echo; do sleep 1; done &"}}
 	if err := p.Build(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// The compiler of a cancelled build would write an old program, which the next build takes for a new one.
+func TestCancelledBuildLeavesNoProcess(t *testing.T) {
+	folder := t.TempDir()
+	pipe := filepath.Join(folder, "pipe")
+	if err := exec.Command("mkfifo", pipe).Run(); err != nil {
+		t.Skip(err)
+	}
+	p := &progress.Program{Folder: folder, Course: course.Default(), Command: course.Program{Build: "(sleep 20; echo left) >pipe & wait"}}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var building sync.WaitGroup
+	defer building.Wait()
+	building.Go(func() { _ = p.Build(ctx) })
+	output, err := os.Open(pipe) // it waits for the build
+	must(t, err)
+	defer output.Close()
+	cancel()
+	if text, _ := io.ReadAll(output); len(text) > 0 { // it ends with the last process
+		t.Errorf("the build has printed %q", text)
 	}
 }
 

@@ -22,7 +22,13 @@ const (
 )
 
 // Run is [exec.Cmd.Run], but it kills all processes that the command has left.
-func Run(cmd *exec.Cmd) error {
+func Run(cmd *exec.Cmd) error { return run(cmd, true) }
+
+// RunSparing is [Run], but it kills them only if the command is cancelled. Build tools leave
+// daemons, which make the next build faster.
+func RunSparing(cmd *exec.Cmd) error { return run(cmd, false) }
+
+func run(cmd *exec.Cmd, sweep bool) error {
 	cmd.Env = cmd.Environ()
 	f := newFamily(cmd, false)
 	if cmd.Cancel != nil { // the terminal's Ctrl+C does not reach the family
@@ -31,7 +37,9 @@ func Run(cmd *exec.Cmd) error {
 	if err := f.start(); err != nil {
 		return err
 	}
-	defer f.sweep()
+	if sweep {
+		defer f.sweep()
+	}
 	return cmd.Wait()
 }
 
