@@ -7,7 +7,7 @@ import (
 )
 
 // hurry limits the end of an interrupted run.
-const hurry = 2 * time.Second
+const hurry = 4 * time.Second
 
 // finish waits until all lines are answered and all messages delivered, or until they
 // are lost. Each client sends a fence, a request whose answer follows the answers to
@@ -15,18 +15,15 @@ const hurry = 2 * time.Second
 // fence. Its answer follows all messages that the client must receive (P-82, P-84).
 // Servers that violate the latter get a second of grace.
 func (r *run) finish(ctx context.Context) {
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(hurry, r.hangUp) })()
 	r.writing.Wait()
-	limit := r.opts.Timeout
-	if ctx.Err() != nil {
-		limit = min(limit, hurry)
-	}
 	listening := r.listening()
-	fenceAll(listening, limit)
+	fenceAll(listening, r.opts.Timeout)
 	for _, c := range r.senders {
 		r.totals = append(r.totals, c.totals())
 	}
 	close(r.settled)
-	fenceAll(listening, limit)
+	fenceAll(listening, r.opts.Timeout)
 	for _, c := range listening {
 		if c.fenced.Load() < maxFences { // the others end within the grace
 			c.interrupt()

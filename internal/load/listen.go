@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"time"
 )
@@ -40,7 +41,7 @@ func (c *client) listen() {
 
 // ended notes why the connection ended, unless we ended it.
 func (c *client) ended(err error) {
-	if errors.Is(err, os.ErrDeadlineExceeded) || c.vanished.Load() {
+	if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, net.ErrClosed) {
 		return
 	}
 	c.end = c.reason(context.Background(), err)

@@ -141,7 +141,7 @@ func (r *run) await(measuring context.Context) {
 func stopCause(user, measuring context.Context) error {
 	switch cause := context.Cause(measuring); {
 	case errors.Is(cause, errTimeUp):
-		return nil
+		return user.Err() // the user may have ended the wait for the last lines
 	case cause == context.Cause(user): //nolint:errorlint // it must be the same value
 		return context.Canceled
 	default:
@@ -268,10 +268,15 @@ func (r *run) nobody(ctx context.Context) error {
 	return ErrInterrupted
 }
 
-func (r *run) closeAll() {
+// hangUp closes all connections, which ends their writers and listeners.
+func (r *run) hangUp() {
 	for _, c := range r.clients {
 		c.close()
 	}
+}
+
+func (r *run) closeAll() {
+	r.hangUp()
 	for _, c := range r.clients {
 		if c.listening {
 			<-c.done

@@ -288,6 +288,27 @@ func TestInterrupt(t *testing.T) {
 	}
 }
 
+// An interrupt also ends the wait for the last answers of a server that hangs.
+func TestInterruptAtTheEnd(t *testing.T) {
+	r := relay(t, start(t, nil))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	greeted := make(map[int]bool)
+	r.does(func(n int, line string, out func(string)) {
+		if greeted[n] && strings.HasPrefix(line, "supported ") {
+			cancel()
+			return
+		}
+		greeted[n] = true
+		out(line)
+	})
+	o, began := small(Idle, r.address()), time.Now()
+	rep, err := Run(ctx, o)
+	if took := time.Since(began); err != nil || !rep.Interrupted || len(rep.Clients.Disconnected) > 0 || took > o.Timeout {
+		t.Errorf("after %v: %+v, %v", took, rep, err)
+	}
+}
+
 func TestInterruptBeforeTheFirstLogin(t *testing.T) {
 	r := relay(t, start(t, nil))
 	ctx, cancel := context.WithCancel(t.Context())
