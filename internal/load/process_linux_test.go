@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,7 @@ func TestReadProcess(t *testing.T) {
 }
 
 func TestReadMemory(t *testing.T) {
+	debug.FreeOSMemory() // or Go may return the memory of earlier tests between the readings
 	before, err := readProcess(os.Getpid())
 	if err != nil {
 		t.Fatal(err)
