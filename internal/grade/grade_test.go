@@ -437,6 +437,22 @@ func TestBuildLeavesAProcess(t *testing.T) {
 	}
 }
 
+// A build tool compares the times of files. An old program must not seem as new as its source.
+func TestCopyKeepsTimes(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs a shell")
+	}
+	opts, _ := options(t)
+	alice := filepath.Join(opts.Folder, "alice")
+	submit(t, alice, "project.toml", runs+"build = 'test main.c -nt old'", "main.c", "", "old", "", "report.json", report(conform.Passed, ""))
+	if err := os.Chtimes(filepath.Join(alice, "old"), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("got %+v, %v", class, err)
+	}
+}
+
 // ssh passes on locales that the machine lacks, and containers have none.
 func TestSameLocaleForEveryTeacher(t *testing.T) {
 	t.Setenv("LANG", "")

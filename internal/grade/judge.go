@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -252,10 +253,25 @@ func (b *box) adopt(submission string) error {
 	if err := os.CopyFS(b.home, root.FS()); err != nil {
 		return err
 	}
-	if err := b.giveAway(b.home); err != nil {
+	if err := errors.Join(copyTimes(b.home, root.FS()), b.giveAway(b.home)); err != nil {
 		return err
 	}
 	return os.Chdir(b.home)
+}
+
+// copyTimes gives the files in a folder the times of their originals. Otherwise make would take an
+// old program for as new as its source.
+func copyTimes(folder string, originals fs.FS) error {
+	return fs.WalkDir(originals, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil || info.ModTime().After(time.Now()) { // some build tools never end with such files
+			return err
+		}
+		return os.Chtimes(filepath.Join(folder, name), time.Time{}, info.ModTime())
+	})
 }
 
 // copyOut copies a small file out of the box. The program may have replaced it by a link
