@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"golang.org/x/sys/unix"
 )
 
@@ -46,12 +47,11 @@ func isolate(judge *exec.Cmd) {
 // capacity returns how many programs may run at the same time if each uses this much memory.
 // Most of them usually wait, so there are more than processors.
 func capacity(memory uint64) int {
-	var system unix.Sysinfo_t
-	if err := unix.Sysinfo(&system); err != nil {
-		return 1
+	all, _ := memlimit.FromSystem() // 0 if it is unknown
+	if group, err := memlimit.FromCgroup(); err == nil {
+		all = min(all, group) // beyond it, the kernel kills programs, and they lose points
 	}
-	most := system.Totalram * uint64(system.Unit) / memory
-	return int(max(1, min(most, 4*uint64(runtime.NumCPU()))))
+	return int(max(1, min(all/memory, 4*uint64(runtime.GOMAXPROCS(0)))))
 }
 
 // seal prepares the namespaces from inside, before any program runs in them. disk
