@@ -1,8 +1,13 @@
 package main
 
 import (
+	"bufio"
+	"context"
+	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/creack/pty"
 )
 
 func TestChatNamesUnsentMessagesAtItsEnd(t *testing.T) {
@@ -39,4 +44,23 @@ func TestChatPlainSaysThatALineWaits(t *testing.T) {
 	c.shows(`\n>`)
 	c.press(pasteStart + strings.Repeat(strings.Repeat("x", 800)+"\r", 2) + pasteEnd + "\r")
 	c.shows(`too many requests. Your messages wait for 10 s`)
+}
+
+// A program that su(1) has started gets no SIGHUP from its terminal.
+func TestChatEndsWithItsTerminal(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	limited, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	chat := exec.CommandContext(limited, "parley", "chat", address)
+	chat.Env = []string{"TERM=xterm"}
+	window, err := pty.StartWithAttrs(chat, &pty.Winsize{Cols: 80, Rows: 24}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	bufio.NewReader(window).ReadString('y') // of "parley" or "everyone" in the first frame
+	window.Close()
+	if chat.Wait(); limited.Err() != nil {
+		t.Error("the chat has outlived its terminal")
+	}
 }

@@ -1,6 +1,8 @@
 package terminal
 
 import (
+	"errors"
+	"io"
 	"os"
 	"regexp"
 	"strings"
@@ -32,6 +34,9 @@ type PasteFilter struct {
 func (f *PasteFilter) Read(b []byte) (int, error) {
 	held := copy(b, f.held)
 	n, err := f.File.Read(b[held:])
+	if errors.Is(err, io.EOF) { // bubbletea would continue without input
+		err = errors.New("the terminal is closed")
+	}
 	return copy(b, f.filter(string(b[:held+n]))), err
 }
 
