@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -41,12 +42,13 @@ there is no answer.`,
 				}
 				text = strings.NewReader(words)
 			}
+			lines := sync.OnceValue(func() <-chan inputLine { return readLines(text) })
 			err := f.withUplink(cmd.Context(), args[0], func(ctx context.Context, u *uplink.Uplink) error {
-				return sendLines(ctx, u, to, text)
+				return sendLines(ctx, u, to, lines)
 			})
 			if err != nil && cmd.Context().Err() == nil {
-				if lines := discardPaste(text); lines > 0 {
-					return fmt.Errorf("%w; %s not sent either", err, chat.Count(lines, "further line"))
+				if count := discardPaste(text, lines); count > 0 {
+					return fmt.Errorf("%w; %s not sent either", err, chat.Count(count, "further line"))
 				}
 			}
 			return err
@@ -58,30 +60,20 @@ there is no answer.`,
 }
 
 // sendLines sends each line after the server has accepted the previous one.
-func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader) error {
-	lines, read := bufio.NewScanner(text), make(chan bool, 1)
-	// Nobody waits for a read at the end, because nothing can interrupt it.
-	next := func() { read <- lines.Scan() }
+func sendLines(ctx context.Context, u *uplink.Uplink, to string, lines func() <-chan inputLine) error {
+	var next <-chan inputLine // nil while send waits for the server
 	for online := false; ; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case more := <-read:
-			if errors.Is(lines.Err(), bufio.ErrTooLong) {
-				return errors.New("a line is too long for a message; split it")
+		case line, more := <-next:
+			if !more || line.err != nil {
+				return line.err
 			}
-			if !more {
-				return lines.Err()
+			if strings.TrimSpace(line.text) != "" {
+				next = nil
+				u.Send(&uplink.Request{Command: uplink.Message(to, line.text), Patient: true})
 			}
-			line, err := wholeLine(lines.Text(), text)
-			if err != nil {
-				return err
-			}
-			if strings.TrimSpace(line) == "" {
-				go next()
-				continue
-			}
-			u.Send(&uplink.Request{Command: uplink.Message(to, line), Patient: true})
 		case event := <-u.Events():
 			status, _ := event.(uplink.Status)
 			switch answer, answered := event.(uplink.Answer); {
@@ -90,11 +82,50 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, text io.Reader)
 			case answer.Err != nil:
 				return answer.Err
 			case answered, status.State == uplink.Online && !online:
-				online = true
-				go next()
+				online, next = true, lines()
 			}
 		}
 	}
+}
+
+type inputLine struct {
+	text string
+	err  error
+}
+
+// pastedLines is how far send reads ahead in a terminal. Ctrl+C waits behind all unread input.
+const pastedLines = 100_000
+
+// readLines reads in a goroutine that ends with the program, because nothing can interrupt a read.
+func readLines(from io.Reader) <-chan inputLine {
+	lines := make(chan inputLine)
+	if asTerminal(from) != nil {
+		lines = make(chan inputLine, pastedLines)
+	}
+	go func() {
+		defer close(lines)
+		in := bufio.NewScanner(from)
+		for in.Scan() {
+			text, err := wholeLine(in.Text(), from)
+			lines <- inputLine{text, err}
+		}
+		if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
+			lines <- inputLine{err: errors.New("a line is too long for a message; split it")}
+		} else if err != nil {
+			lines <- inputLine{err: err}
+		}
+	}()
+	return lines
+}
+
+// discardPaste takes the lines of a terminal until it pauses, and returns their number. Otherwise
+// the shell would run the rest of a paste.
+func discardPaste(from io.Reader, lines func() <-chan inputLine) (count int) {
+	if keyboard := asTerminal(from); keyboard != nil && !terminal.InBackground(keyboard) {
+		count = terminal.DiscardBurst(lines(), terminal.PasteStall)
+		_ = flushKeys(keyboard) // a last line without its line break
+	}
+	return count
 }
 
 // wholeLine is [chat.InputLine], but refuses a line whose end a terminal may have dropped.

@@ -47,3 +47,13 @@ func TestSendFailsInTheBackground(t *testing.T) {
 		t.Errorf("it says %q", said)
 	}
 }
+
+// Ctrl+C waits behind a paste until send has read all but 4 KiB of it.
+func TestCtrlCStopsSendInAPaste(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	c := newConsole(t, "", "send", address)
+	go c.press(strings.Repeat("a secret\r", 2000) + "\x03")
+	c.shows(`\^C`)
+	c.exits(exitInterrupted)
+}

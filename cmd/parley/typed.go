@@ -1,13 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"io"
 	"os"
 
 	"golang.org/x/term"
-
-	"parley/internal/terminal"
 )
 
 // asTerminal returns a stream's file if it is a terminal, and not just any device.
@@ -32,23 +29,4 @@ func discardTyped(in io.Reader) func() {
 		return nil
 	}
 	return func() { _ = flushKeys(keyboard) } // if it fails, the keys stay visible
-}
-
-// discardPaste reads a terminal until it pauses, and returns the number of lines. Otherwise the
-// shell would run the rest of a paste. The last read ends with the program.
-func discardPaste(in io.Reader) (count int) {
-	keyboard := asTerminal(in)
-	if keyboard == nil || terminal.InBackground(keyboard) {
-		return 0
-	}
-	lines := make(chan string)
-	go func() {
-		defer close(lines)
-		for in := bufio.NewScanner(keyboard); in.Scan(); {
-			lines <- in.Text()
-		}
-	}()
-	count = terminal.DiscardBurst(lines, terminal.PasteStall)
-	_ = flushKeys(keyboard) // a last line without its line break
-	return count
 }

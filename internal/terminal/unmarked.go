@@ -23,7 +23,7 @@ const (
 
 // DiscardBurst discards lines while they arrive faster than a person types, and counts them. It waits
 // first for the first line, and [PasteStall] for each further one.
-func DiscardBurst(lines <-chan string, first time.Duration) (count int) {
+func DiscardBurst[Line any](lines <-chan Line, first time.Duration) (count int) {
 	for gap := first; ; gap = PasteStall {
 		select {
 		case _, ok := <-lines:
