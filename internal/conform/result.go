@@ -134,6 +134,29 @@ func (r *Result) hasSent() bool {
 	return slices.ContainsFunc(r.Events, func(e record.Event) bool { return e.Kind == record.Sent || e.Kind == record.EndSent })
 }
 
+var (
+	messageLine = regexp.MustCompile(`(?m)^(priv)?msg `)
+	spamLine    = regexp.MustCompile(`(?mi)^msgerr .*spam`)
+)
+
+// blameFilter names the spam filter as the cause if it has refused a connection with at most ten
+// messages (P-60). A check of something else would take that refusal for a lost or wrong line.
+func (r *Result) blameFilter() {
+	if r.Status != Failed || r.Check.Target != Server || r.Check.Step == ExtraStep {
+		return
+	}
+	sent := make(map[string]int)
+	for _, e := range r.Events {
+		switch {
+		case e.Kind == record.Sent:
+			sent[e.Who] += len(messageLine.FindAllStringIndex(e.Data, -1))
+		case e.Kind == record.Received && sent[e.Who] <= 10 && spamLine.MatchString(e.Data):
+			r.Cause = "its spam filter refuses too early: count only messages, for each client, and allow ten at once"
+			return
+		}
+	}
+}
+
 // specific matches the parts of a cause that differ between runs.
 var specific = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\d+`)
 

@@ -192,6 +192,7 @@ func (r *run) attempt(c *Check, stream string) Result {
 			result.blameDeath()
 		}
 	}
+	result.blameFilter()
 	result.Seed = r.opts.Seed
 	if r.opts.Again != nil {
 		result.Rerun = r.opts.Again(fmt.Sprintf("--seed %d --only %s", r.opts.Seed, c.ID))

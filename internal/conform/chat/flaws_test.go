@@ -124,6 +124,7 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"refuses-once-more", "spam-block-ends", conform.DialectParley, `alice got "msgok`},
 		{"limits-only-strangers", "spam-counts-messages", conform.DialectParley, `msgok 1`},
 		{"counts-lines", "spam-counts-messages", conform.DialectParley, `msgerr spam`},
+		{"counts-help", "ten-in-one-segment", conform.DialectCourse, "its spam filter refuses too early"},
 		{"inbox-by-name", "inbox-belongs-to-connection", conform.DialectParley, "the inbox belongs to the name"},
 		{"inbox-of-ten", "inbox-many", conform.DialectParley, "as message 1 in alice's inbox"},
 		{"inbox-of-the-oldest", "inbox-ten", conform.DialectCourse, "the newest of 20 messages"},

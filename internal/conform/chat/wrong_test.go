@@ -171,7 +171,7 @@ func (w *wrong) answer(g *guest, line string) string {
 	if w.flaw == "blocks-commands" && time.Now().Before(g.blockedUntil) {
 		return "msgerr spam"
 	}
-	if w.flaw == "counts-lines" {
+	if w.flaw == "counts-lines" || w.flaw == "counts-help" && command == "help" {
 		g.recent = append(g.recent, time.Now())
 	}
 	switch {
