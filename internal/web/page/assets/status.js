@@ -36,6 +36,7 @@ export function status({ link, ready, wanted, nextLogin }, { me, blocked }, now 
   if (nextLogin > now)
     return { state: "claiming", text: `you are ${me.name}; ${wanted} is not available yet, next try in`, seconds: seconds(nextLogin) };
   if (me.authorized) return { state: "authorized", text: `logged in as ${me.name}`, seconds: 0 };
+  if (!me.name) return { state: "anonymous", text: "connected", seconds: 0 }; // the server has refused `users`
   return { state: "anonymous", text: `you are ${me.name}${me.sure ? "" : ", most likely"}`, seconds: 0 };
 }
 

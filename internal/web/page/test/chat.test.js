@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Chat } from "../assets/chat.js";
+import { status } from "../assets/status.js";
 
 test("a refusal brings a closed conversation back", () => {
   const chat = new Chat();
@@ -10,4 +11,8 @@ test("a refusal brings a closed conversation back", () => {
   chat.refuse(closed, m, "not sent");
   assert.equal(chat.unread, 1);
   assert.deepEqual(chat.conversation("bob").messages, [m]);
+});
+
+test("the status has no name until the page can guess one", () => {
+  assert.equal(status({ link: { state: "open" }, ready: true }, new Chat()).text, "connected");
 });
