@@ -38,7 +38,8 @@ func newTap(w world) *cobra.Command {
 		Short: "Show and explain the lines between clients and a server",
 		Long: `tap stands between clients and a server. It passes every byte on unchanged and explains
 each line: what it means, which rule of the protocol it follows, and which one it breaks.
-Connect your client to the address in --listen instead of the server's.
+Connect your client to the address in --listen instead of the server's. After Ctrl+C,
+tap explains and stores the bytes that still wait. A second Ctrl+C ends it at once.
 
 With --read it explains a capture from Wireshark, tcpdump or an earlier tap. To watch in
 Wireshark itself, pipe --pcapng - into wireshark -k -i -`,
