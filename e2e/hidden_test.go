@@ -43,3 +43,14 @@ func TestReturnBeforeTheConnection(t *testing.T) {
 	tb.run(`dispatchEvent(new Event("online"))`)
 	tb.wait(`document.querySelector("#latest").textContent === "3 new ↓"`)
 }
+
+// TestTitleNeedsNoTimer delays the timer that draws a hidden page by a minute, as Chromium does.
+func TestTitleNeedsNoTimer(t *testing.T) {
+	s := serve(t)
+	tb := s.open(1280, 800)
+	tb.run(window + `put("away");
+		const timer = setTimeout;
+		window.setTimeout = (f, ms) => timer(f, ms ?? 60_000)`)
+	s.dial().request("msg hi", "msgok")
+	tb.wait(`document.title === "(1) parley"`)
+}

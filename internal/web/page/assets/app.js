@@ -100,19 +100,25 @@ let drawn = chat.current;
 chat.onchange = () => {
   // If Enter came before the next frame, it would send the old conversation's draft to the new one.
   if (chat.current !== drawn) return draw();
+  if (document.hidden) drawTitle(); // the timer below can take a minute then
   if (due) return;
   due = true;
-  // A hidden page gets no frames, but its title has the number of unread messages.
+  // A hidden page gets no frames.
   if (document.hidden) setTimeout(draw);
   else requestAnimationFrame(draw);
 };
+
+function drawTitle() {
+  const { unread } = chat;
+  document.title = unread > 0 ? `(${unread}) parley` : "parley";
+}
 
 function draw() {
   due = false;
   const now = status(session, chat);
   const { current, me, people: present, unread } = chat;
   drawn = current;
-  document.title = unread > 0 ? `(${unread}) parley` : "parley";
+  drawTitle();
   document.body.dataset.state = now.state;
   write(byId("status-text"), now.text);
   write(byId("status-seconds"), now.seconds > 0 ? ` ${now.seconds} s${now.state === "blocked" ? " left" : ""}` : "");
