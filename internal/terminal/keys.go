@@ -19,6 +19,8 @@ const (
 	ctrlZ  = "\x1a"
 	escape = "\x1b"
 
+	lineBreaks = "\n\v\f\r\u0085\u2028\u2029" // word processors put VT or U+2028 into the clipboard
+
 	longestKey = 32 // bytes of a control sequence
 )
 
@@ -65,7 +67,7 @@ func (k *Keys) next() (string, error) {
 			return key, err
 		case key == ansi.BracketedPasteEnd:
 			return k.insert(Lines(paste.String())), nil
-		case isText(key):
+		case isText(key), strings.ContainsAny(key, lineBreaks):
 			paste.WriteString(key)
 		}
 	}
@@ -136,6 +138,6 @@ func (p presses) Read(b []byte) (int, error) {
 
 // Lines returns the lines of a text without the blank ones, which no server accepts.
 func Lines(text string) []string {
-	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	lines := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(lineBreaks, r) })
 	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
 }

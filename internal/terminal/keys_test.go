@@ -19,6 +19,7 @@ func TestKeys(t *testing.T) {
 	for typed, want := range map[string]string{
 		"4\r<one\r9\r\n \r日\t本\r>\r":   "4\r" + `["one" "9" "日\t本"]` + "\r",
 		"<a\x04\x1b[A\u009b\x7f\x1b>b": `["a"]b`,
+		"<a\u2028b\vc\u0085d>":         `["a" "b" "c" "d"]`,
 		"<a\r9\r":                      "",
 		"<no end\x03":                  "\x03",
 		"\x1b[1;3D\x1bOP\x1bb\xff":     "\x1b[1;3DOPb?",
