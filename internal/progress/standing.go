@@ -85,8 +85,11 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 	}
 	climbed()
 	// Work on one step can break earlier ones, and their checks ask for more at later steps.
-	last := s.Step
-	return s.verify(ctx, conform.Options{Step: passed}, func(c *conform.Check) bool {
+	last, at := s.Step, passed
+	if slices.ContainsFunc(catalog.For(s.Program.Part), func(c *conform.Check) bool { return isLandmark(c) && c.HoldsAt(passed) && !c.HoldsAt(last) }) {
+		at = last // the failing step replaces a feature, such as the echo, which earlier checks would need
+	}
+	return s.verify(ctx, conform.Options{Step: at}, func(c *conform.Check) bool {
 		return c.Step < max(passed, first) && c.HoldsAt(last)
 	})
 }

@@ -126,6 +126,14 @@ func TestEarlierStepIsBroken(t *testing.T) {
 	s.check(conform.Client, 0, "✓✓✓✗······", "Step 4 is broken, although step 6 works.", "client-modeok", "Step 4: read the answer")
 }
 
+// A server whose messages reach nobody must not be told to send an echo again.
+func TestEchoIsNotAskedForAgain(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 16, `handler.send(f"msg {self.name} {text}")`, "pass")
+	s.check(conform.Server, 0, "Step 14 is broken", "msg-reaches-others")
+}
+
 func TestStepsThatNoCheckSees(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
