@@ -9,8 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"parley/internal/server"
 	"parley/proto"
@@ -101,6 +104,50 @@ func TestUnreadOutputLeavesTheKernel(t *testing.T) {
 		for inKernel(t, conn) {
 			if (<-tick).After(deadline) {
 				t.Errorf("%s: the kernel still holds the output", service)
+				break
+			}
+		}
+	}
+}
+
+// Nothing limits how many connections leave a line in the kernel that they never acknowledge.
+//
+// Rules: P-74
+func TestLastLineLeavesTheKernel(t *testing.T) {
+	t.Parallel()
+	opts := options()
+	_, admits := start(t, opts)
+	opts.Web = "127.0.0.1:0"
+	opts.Deny.Set("127.0.0.1")
+	_, refuses := start(t, opts)
+	onlySYN := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 13},
+		{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, K: 2, Jf: 1},
+		{Code: unix.BPF_RET | unix.BPF_K, K: 1 << 16},
+		{Code: unix.BPF_RET | unix.BPF_K},
+	}
+	deaf := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
+		return raw.Control(func(fd uintptr) {
+			unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 4, Filter: &onlySYN[0]})
+		})
+	}}
+	conns := make(map[string]net.Conn)
+	for line, address := range map[string]string{"answer": admits["chat"], "refusal": refuses["chat"], "status": refuses["web"]} {
+		conn, err := deaf.DialContext(t.Context(), "tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+		if conns[line] = conn; line == "answer" {
+			io.WriteString(conn, "help\n")
+			conn.(*net.TCPConn).CloseWrite()
+		}
+	}
+	tick, deadline := time.Tick(patience/100), time.Now().Add(patience)
+	for line, conn := range conns {
+		for inKernel(t, conn) {
+			if (<-tick).After(deadline) {
+				t.Errorf("the kernel still holds the %s", line)
 				break
 			}
 		}

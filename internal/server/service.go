@@ -194,9 +194,10 @@ func (svc *service) patient(nc net.Conn) *wire.Patient {
 // turnAway refuses a connection that the loop does not poll. Over TLS it sends no
 // message. If too many connections are closing, this one is closed at once.
 func (svc *service) turnAway(nc net.Conn, at place, why refusal) {
-	s, remote := svc.server, remoteOf(nc)
+	s, remote, p := svc.server, remoteOf(nc), svc.patient(nc)
+	p.BeforeClose = wire.Abandon
 	if svc.secure == nil && at.part() && s.goWithConnection(func() {
-		s.loop.Serve(svc.patient(nc), func(*loop.Conn) loop.Peer {
+		s.loop.Serve(p, func(*loop.Conn) loop.Peer {
 			return s.refuse(svc, remote, at, why)
 		})
 	}) {
@@ -207,7 +208,7 @@ func (svc *service) turnAway(nc net.Conn, at place, why refusal) {
 		_ = nc.SetWriteDeadline(time.Now().Add(maxPause)) // a new connection always has room for this
 		_, _ = nc.Write([]byte(why.line))
 	}
-	_ = nc.Close()
+	_ = p.Close()
 	at.leave()
 }
 

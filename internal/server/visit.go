@@ -120,6 +120,7 @@ func (*refused) Handle(time.Time, []byte, error) bool { return true }
 func (*refused) Pause(time.Time)                      {}
 func (*refused) Depart() bool                         { return true }
 func (*refused) Closing()                             {}
+func (*refused) FollowTail(fd uintptr)                { wire.Abandon(fd) }
 
 // Closed implements [loop.Peer].
 func (r *refused) Closed() {
@@ -175,6 +176,7 @@ func (s *Server) withTail(p *wire.Patient, at place) *wire.Patient {
 func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 	tail := wire.TailOf(fd)
 	if tail == nil {
+		wire.Abandon(fd)
 		return
 	}
 	at := g.overstay(ip)

@@ -13,6 +13,9 @@ type Tail struct{}
 // TailOf returns nil.
 func TailOf(uintptr) *Tail { return nil }
 
+// Abandon does nothing.
+func Abandon(uintptr) {}
+
 // Wait does nothing.
 func (*Tail) Wait(context.Context, time.Duration) {}
 
