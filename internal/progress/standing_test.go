@@ -126,7 +126,7 @@ func TestEarlierStepIsBroken(t *testing.T) {
 	s.check(conform.Client, 0, "✓✓✓✗······", "Step 4 is broken, although step 6 works.", "client-modeok", "Step 4: read the answer")
 }
 
-// A server whose messages reach nobody must not be told to send an echo again.
+// A server whose messages reach nobody must not get the task to send an echo again.
 func TestEchoIsNotAskedForAgain(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
