@@ -4,12 +4,14 @@ import (
 	"context"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
+	"parley/internal/conform/record"
 )
 
 // landmarks are checks that no program passes before their step. Running all steps in order
@@ -41,43 +43,51 @@ func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
 		return !isLandmark(c) || !p.setting().Has(c.Step)
 	})
 	slices.SortFunc(marks, func(a, b *conform.Check) int { return a.Step - b.Step })
-	works, err := p.probe(ctx, marks)
+	runs, err := p.probe(ctx, marks)
 	for i, c := range marks {
-		if works[i] {
+		if isRight(runs[i]) {
 			s.Furthest = c.Step
+		} else if c.Until != 0 && acknowledges(runs[i]) {
+			reached = max(reached, c.Until+1) // a mistake in every line hides the later landmarks
 		}
 	}
 	for i, c := range marks {
-		if !works[i] && c.HoldsAt(max(s.Furthest, reached, 1)) {
+		if !isRight(runs[i]) && c.HoldsAt(max(s.Furthest, reached, 1)) {
 			return c.Step, err
 		}
 	}
 	return s.Furthest, err
 }
 
-// probe reports which landmarks the program passes. All of them need a connection, so the first
+// acknowledges reports whether a server has answered with msgok. It is then past the echo.
+func acknowledges(run *conform.Report) bool {
+	return run != nil && slices.ContainsFunc(run.Results[0].Events, func(e record.Event) bool {
+		return e.Kind == record.Received && strings.HasPrefix(e.Data, "msgok")
+	})
+}
+
+// probe returns a run for each landmark, or nil. All of them need a connection, so the first
 // one runs before the others.
-func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]bool, error) {
-	works := make([]bool, len(marks))
+func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]*conform.Report, error) {
+	runs := make([]*conform.Report, len(marks))
 	var all errgroup.Group
 	all.SetLimit(1)
 	if p.canBeTold() {
 		all.SetLimit(2 * runtime.NumCPU())
 	}
 	for i, c := range marks {
-		all.Go(func() error {
-			run, err := p.run(ctx, marks[i:i+1], glance(c.Step))
-			works[i] = err == nil && isRight(run)
+		all.Go(func() (err error) {
+			runs[i], err = p.run(ctx, marks[i:i+1], glance(c.Step))
 			return err
 		})
-		if c.Step == 1 && (all.Wait() != nil || !works[i]) {
+		if c.Step == 1 && (all.Wait() != nil || !isRight(runs[i])) {
 			break
 		}
 	}
-	return works, all.Wait()
+	return runs, all.Wait()
 }
 
 // isRight reports whether all checks of a run have passed.
 func isRight(run *conform.Report) bool {
-	return run.Count(conform.Failed)+run.Count(conform.Skipped) == 0
+	return run != nil && run.Count(conform.Failed)+run.Count(conform.Skipped) == 0
 }

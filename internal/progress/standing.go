@@ -85,7 +85,7 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 	}
 	climbed()
 	// Work on one step can break earlier ones, and their checks ask for more at later steps.
-	last, at := s.Step, passed
+	last, at := max(s.Step, first), passed
 	if slices.ContainsFunc(catalog.For(s.Program.Part), func(c *conform.Check) bool { return isLandmark(c) && c.HoldsAt(passed) && !c.HoldsAt(last) }) {
 		at = last // the failing step replaces a feature, such as the echo, which earlier checks would need
 	}

@@ -134,6 +134,16 @@ func TestEchoIsNotAskedForAgain(t *testing.T) {
 	s.check(conform.Server, 0, "Step 14 is broken", "msg-reaches-others")
 }
 
+// A mistake in every line must not send a finished server back to the echo.
+func TestWrongLineEndsAreNoMissingEcho(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 21, `+ b"\n")`, `+ b"\r\n")`)
+	if screen := s.check(conform.Server, 0, `\r\n`); strings.Contains(screen, "echo") {
+		t.Error(screen)
+	}
+}
+
 func TestStepsThatNoCheckSees(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
