@@ -20,8 +20,8 @@ import (
 const greeting = "> help|supported login msg|> login ann|loginok|> users|users ann"
 
 // run runs an uplink in a bubble, with one script for each connection. A script has steps
-// between bars: "> LINE" expects a line, "close" closes, "slowly" waits, and all others
-// are sent. After its script, a server hangs.
+// between bars: "> LINE" expects a line, "close" closes, "slowly" and "just too late" wait, and all
+// others are sent. After its script, a server hangs.
 func run(t *testing.T, scripts []string, test func(*testing.T, *uplink.Uplink)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -49,6 +49,8 @@ func play(t *testing.T, conn net.Conn, script string) {
 			return
 		case step == "slowly":
 			<-time.After(3 * uplink.DefaultTimeout)
+		case step == "just too late":
+			<-time.After(uplink.DefaultTimeout + time.Millisecond)
 		case !expected:
 			io.WriteString(conn, step+"\n")
 		case lines.Scan() && lines.Text() != want:
@@ -304,5 +306,14 @@ func TestRefusedFirstHistory(t *testing.T) {
 		reach(t, u, uplink.Waiting)
 		next[uplink.Gap](t, u)
 		reach(t, u, uplink.Online)
+	})
+}
+
+// After Ctrl+Z, the timer of a poll and the lines of that pause arrive together.
+func TestTimeoutLosesNoWaitingMessage(t *testing.T) {
+	run(t, []string{greeting + "|> users|just too late|privmsg bob psst"}, func(t *testing.T, u *uplink.Uplink) {
+		if m := next[client.Message](t, u); m.Text != "psst" {
+			t.Errorf("got %+v", m)
+		}
 	})
 }

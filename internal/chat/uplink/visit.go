@@ -43,6 +43,14 @@ func (u *Uplink) visit(ctx context.Context) error {
 	if !client.Unwelcome(err) {
 		err = cmp.Or(conn.Err(), err)
 	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		// After Ctrl+Z, the timer can come before the read of the private messages that wait.
+		select {
+		case <-conn.Done():
+		case <-ctx.Done():
+		case <-time.After(lastRead):
+		}
+	}
 	_ = conn.Close() // always nil
 	for _, m := range conn.Take() {
 		if m.Private || u.status.State == Online { // the next catch-up has the others
