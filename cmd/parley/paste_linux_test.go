@@ -42,6 +42,11 @@ func TestMenuPaste(t *testing.T) {
 	c.shows(`(?s)several lines arrived.*Your choice:\s*$`)
 	c.press("7\r")
 	c.shows("Users: 2")
+
+	c.press("4\r" + pasteStart + strings.Repeat("日", 5000) + pasteEnd + "\r")
+	c.shows(`(?s)too long.*Your choice:\s*$`)
+	c.press("4\r" + pasteStart + strings.Repeat("本", 1500) + pasteEnd + "\r")
+	hears(t, bot, client.Message{Text: strings.Repeat("本", 1500)})
 }
 
 func TestMenuRestoresTerminal(t *testing.T) {

@@ -189,7 +189,7 @@ func (m *menu) missing(a action) string {
 func (m *menu) ask(ctx context.Context, prompt string) (string, error) {
 	m.screen.prompt(prompt)
 	line, err := m.keys.line(ctx)
-	if m.opts.Discard != nil && len(line) >= longestTyped {
+	if m.opts.Discard != nil && mayBeCut(line) {
 		err = errTooLong
 	}
 	m.screen.entered(err == nil || errors.Is(err, errTooLong))

@@ -10,13 +10,17 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	"parley/client"
 	"parley/proto"
 )
 
-// longestTyped is the length at which a Linux terminal silently truncates a line.
-const longestTyped = 4095
+// mayBeCut reports whether a line has a length at which a terminal silently truncates it.
+func mayBeCut(line string) bool {
+	const linux, editor = 4095, 4096 // bytes, characters
+	return len(line) == linux || utf8.RuneCountInString(line) == editor
+}
 
 // keyboard reads lines of input. It rejects lines that are too long to send.
 type keyboard struct {
