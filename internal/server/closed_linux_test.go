@@ -116,6 +116,7 @@ func TestUnreadOutputLeavesTheKernel(t *testing.T) {
 func TestLastLineLeavesTheKernel(t *testing.T) {
 	t.Parallel()
 	opts := options()
+	opts.PeerTimeout = 2 * time.Second
 	_, admits := start(t, opts)
 	opts.Web = "127.0.0.1:0"
 	opts.Deny.Set("127.0.0.1")
@@ -131,14 +132,18 @@ func TestLastLineLeavesTheKernel(t *testing.T) {
 			unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 4, Filter: &onlySYN[0]})
 		})
 	}}
-	conns := make(map[string]net.Conn)
-	for line, address := range map[string]string{"answer": admits["chat"], "refusal": refuses["chat"], "status": refuses["web"]} {
+	conns, other := make(map[string]net.Conn), join(t, admits["chat"])
+	for line, address := range map[string]string{"answer": admits["chat"], "tail": admits["chat"], "refusal": refuses["chat"], "status": refuses["web"]} {
 		conn, err := deaf.DialContext(t.Context(), "tcp", address)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { conn.Close() })
-		if conns[line] = conn; line == "answer" {
+		for i := 0; line == "tail" && i < 8; i++ { // the kernel joins these when it repeats them, which ends the tail
+			io.WriteString(conn, "sync\n")
+			other.ask("help")
+		}
+		if conns[line] = conn; address == admits["chat"] {
 			io.WriteString(conn, "help\n")
 			conn.(*net.TCPConn).CloseWrite()
 		}

@@ -195,7 +195,7 @@ func (svc *service) patient(nc net.Conn) *wire.Patient {
 // message. If too many connections are closing, this one is closed at once.
 func (svc *service) turnAway(nc net.Conn, at place, why refusal) {
 	s, remote, p := svc.server, remoteOf(nc), svc.patient(nc)
-	p.BeforeClose = wire.Abandon
+	p.BeforeClose = abandonRefusal
 	if svc.secure == nil && at.part() && s.goWithConnection(func() {
 		s.loop.Serve(p, func(*loop.Conn) loop.Peer {
 			return s.refuse(svc, remote, at, why)

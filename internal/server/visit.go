@@ -120,13 +120,16 @@ func (*refused) Handle(time.Time, []byte, error) bool { return true }
 func (*refused) Pause(time.Time)                      {}
 func (*refused) Depart() bool                         { return true }
 func (*refused) Closing()                             {}
-func (*refused) FollowTail(fd uintptr)                { wire.Abandon(fd) }
+func (*refused) FollowTail(fd uintptr)                { abandonRefusal(fd) }
 
 // Closed implements [loop.Peer].
 func (r *refused) Closed() {
 	r.leave()
 	r.server.open.Done()
 }
+
+// abandonRefusal gives the kernel little time for a refusal, because no setting limits their number.
+func abandonRefusal(fd uintptr) { wire.Abandon(fd, time.Second) }
 
 // hints tell an operator how to help users whose programs do not send plain lines.
 var hints = map[proto.Opening]string{
@@ -176,7 +179,7 @@ func (s *Server) withTail(p *wire.Patient, at place) *wire.Patient {
 func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 	tail := wire.TailOf(fd)
 	if tail == nil {
-		wire.Abandon(fd)
+		wire.Abandon(fd, s.peerTimeout)
 		return
 	}
 	at := g.overstay(ip)

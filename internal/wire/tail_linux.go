@@ -43,19 +43,17 @@ func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
 			return
 		}
 	}
+	Abandon(uintptr(t.fd), timeout) // a little can still be in flight
 }
 
 // Close leaves the rest to the kernel.
 func (t *Tail) Close() { _ = unix.Close(t.fd) }
 
-// Abandon is for a socket that is about to be closed without a tail. The kernel then repeats its
-// output in flight only for abandoned, instead of 100 s. Each segment can hold a page; see [Pieces].
-func Abandon(fd uintptr) {
-	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(abandoned.Milliseconds()))
+// Abandon is for a socket that has no tail, or none any more. The kernel then repeats its
+// output in flight only for timeout, instead of 100 s. Each segment can hold a page; see [Pieces].
+func Abandon(fd uintptr, timeout time.Duration) {
+	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
 }
-
-// abandoned allows four repetitions on a usual network.
-const abandoned = 5 * time.Second
 
 // This much in flight makes no tail. Nearly every connection ends with some.
 const (

@@ -14,7 +14,7 @@ type Tail struct{}
 func TailOf(uintptr) *Tail { return nil }
 
 // Abandon does nothing.
-func Abandon(uintptr) {}
+func Abandon(uintptr, time.Duration) {}
 
 // Wait does nothing.
 func (*Tail) Wait(context.Context, time.Duration) {}
