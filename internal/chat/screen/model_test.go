@@ -433,3 +433,14 @@ func TestMessageBehindPopupIsUnread(t *testing.T) {
 	m.keys("<enter>")
 	m.shows(t, `everyone +\(1\)`)
 }
+
+func TestPopupLeavesTheFirstUnreadLine(t *testing.T) {
+	m := online(80, 12)
+	m.Update(tea.BlurMsg{})
+	m.hearLines(0, 50)
+	m.Update(tea.FocusMsg{})
+	m.keys("/new")
+	m.hearLines(50, 51)
+	m.keys("<enter>")
+	m.shows(t, `line 0 of`)
+}

@@ -48,18 +48,18 @@ func (m *model) matches(query string) (found []chat.Command, args string) {
 func (m *model) choose(key tea.KeyPressMsg) {
 	p := &m.palette
 	query := p.query.text()
-	found, args := m.matches(query)
 	switch name := key.String(); {
 	case name == "up", name == "shift+tab":
 		p.chosen--
 	case name == "down", name == "tab":
 		p.chosen++
-	case name == "enter" && len(found) > 0:
-		m.resume()
-		m.invoke(found[p.index(len(found))], args)
-	case name == "enter", name == "?" && query == "": // a message that begins with a question mark
-		m.resume()
-		m.tab().input.insert("?" + query)
+	case name == "enter", name == "?" && query == "":
+		found, args := m.matches(query)
+		if m.resume(); name == "enter" && len(found) > 0 {
+			m.invoke(found[p.index(len(found))], args)
+		} else { // a message that begins with a question mark
+			m.tab().input.insert("?" + query)
+		}
 	case name == "backspace" && query == "":
 		m.resume()
 	default:

@@ -59,15 +59,22 @@ func TestUnmarked(t *testing.T) {
 
 // A paste without marks arrives key by key. No key may copy the whole input.
 func TestLongInput(t *testing.T) {
-	m := online(80, 24)
-	m.tab().input.insert(strings.Repeat("x", 1<<20))
-	m.keys("a")
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	m.keys(strings.Repeat("b", 100))
-	runtime.ReadMemStats(&after)
-	if used := (after.TotalAlloc - before.TotalAlloc) >> 20; used > 20 {
-		t.Errorf("100 keys allocated %d MiB", used)
+	for _, start := range []string{"", "/msg bob ", "?"} {
+		m := online(80, 24)
+		m.keys(start)
+		input := &m.tab().input
+		if m.mode == choosing {
+			input = &m.palette.query
+		}
+		input.insert(strings.Repeat("X", 1<<20))
+		m.keys("a")
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		m.keys(strings.Repeat("b", 100))
+		runtime.ReadMemStats(&after)
+		if used := (after.TotalAlloc - before.TotalAlloc) >> 20; used > 20 {
+			t.Errorf("after %q, 100 keys allocated %d MiB", start, used)
+		}
+		m.shows(t, `› …b+\n`)
 	}
-	m.shows(t, `› …b+\n`)
 }
