@@ -18,6 +18,10 @@ func ownLike(f *os.File, other string) error {
 	return f.Chown(int(owner.Uid), int(owner.Gid))
 }
 
+// isUnlinked reports whether a file has no name in any folder. A mount of the file still shows it.
+// Some file systems count no names at all.
+func isUnlinked(info os.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }
+
 // syncFolder waits until the names in a folder are on disk.
 func syncFolder(name string) error {
 	folder, err := os.Open(name)

@@ -5,5 +5,8 @@ import "os"
 // ownLike does nothing: a file inherits the permissions of its folder.
 func ownLike(*os.File, string) error { return nil }
 
+// isUnlinked reports false: Windows does not mount single files.
+func isUnlinked(os.FileInfo) bool { return false }
+
 // syncFolder does nothing: Go cannot flush a folder on Windows.
 func syncFolder(string) error { return nil }

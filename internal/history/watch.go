@@ -52,7 +52,7 @@ func (l *Log) present() error {
 	for _, w := range l.watched {
 		info, err := os.Stat(w.name)
 		switch {
-		case errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
 			err = errDeleted
 		case err == nil && !os.SameFile(info, w.file):
 			err = errReplaced

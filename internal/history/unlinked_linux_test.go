@@ -1,0 +1,32 @@
+package history_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"parley/internal/history"
+)
+
+// A container may get the file as a mount. If its host deletes the file, the mount still shows it.
+// A name in /proc does the same, and needs no root.
+//
+// Rules: X-4
+func TestMountedFileIsDeleted(t *testing.T) {
+	file, err := os.OpenFile(newFile(t), os.O_CREATE, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { file.Close() })
+	m := open(t, history.Options{File: fmt.Sprint("/proc/self/fd/", file.Fd())})
+	if err := os.Remove(file.Name()); err != nil {
+		t.Fatal(err)
+	}
+	if d := m.h.Disk(); d.Err == nil || !strings.Contains(d.Err.Error(), "it was deleted") {
+		t.Errorf("nobody is told: %v", d.Err)
+	}
+	if m.say("meanwhile").Stored() {
+		t.Error("kept in a file that is not there")
+	}
+}
