@@ -64,3 +64,15 @@ func (l lines) Write(line []byte) (int, error) {
 	l <- string(line)
 	return len(line), nil
 }
+
+// The administrator can ask until a stop has ended. SQLite has removed its log by then.
+func TestClosedFileIsNotDeleted(t *testing.T) {
+	h, err := history.Open(history.Options{File: newFile(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.Close(t.Context())
+	if err := h.Disk().Err; err != nil {
+		t.Error(err)
+	}
+}

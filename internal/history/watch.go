@@ -166,6 +166,9 @@ func (c *contents) setMark(m mark) {
 // itself; this is for a chat in which nobody speaks.
 func (l *Log) checkFiles() error {
 	err := l.present()
+	if l.life.Err() != nil {
+		return err // closing removes some of the files
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil || errors.Is(l.disk.Err, errDeleted) || errors.Is(l.disk.Err, errReplaced) {

@@ -284,8 +284,8 @@ func remoteOf(nc net.Conn) netip.AddrPort {
 // seldom limits how often a log line is written.
 type seldom struct{ last atomic.Int64 } // in ns since 1970
 
-// due reports whether a second has passed since it last returned true.
+// due reports whether a second has passed since it last returned true, or the clock was set back.
 func (s *seldom) due() bool {
 	now, last := time.Now().UnixNano(), s.last.Load()
-	return now-last >= int64(time.Second) && s.last.CompareAndSwap(last, now)
+	return time.Duration(now-last).Abs() >= time.Second && s.last.CompareAndSwap(last, now)
 }
