@@ -330,9 +330,18 @@ func TestManySendALongLine(t *testing.T) {
 //
 // Rules: P-71
 func TestManySendAndLeave(t *testing.T) {
-	const crowd = 600
+	const crowd, questions = 600, 14
 	h := open(t, "polled")
-	c := h.dial(t)
+	c, asked := h.dial(t), 0
+	ask := func() { // in the loop, which would accept more while an answer travels
+		if others := h.open.Load() - 1; others > crowd/2 {
+			t.Errorf("%d others have their turns first", others)
+		}
+		if asked++; asked <= questions {
+			c.send("help\n")
+			arrived(t, c)
+		}
+	}
 	h.loop.Do(func() { // meanwhile they wait for the loop
 		for range crowd {
 			nc, err := net.Dial("tcp", h.addr)
@@ -343,12 +352,11 @@ func TestManySendAndLeave(t *testing.T) {
 			_, _ = io.WriteString(nc, strings.Repeat("\n", 32_000))
 			_ = nc.Close()
 		}
+		h.last.conn.Observer = onRead(ask)
+		ask()
 	})
-	for range 10 {
-		c.expect("help\n", strings.TrimSpace(proto.HelpAnswer))
-		if others := h.open.Load() - 1; others > crowd/2 {
-			t.Errorf("%d others have their turns first", others)
-		}
+	for range questions {
+		c.expect("", strings.TrimSpace(proto.HelpAnswer))
 	}
 }
 
