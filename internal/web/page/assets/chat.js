@@ -28,6 +28,9 @@ import { clean, isAnonymous } from "./protocol.js";
 /** The name of the public room; no user can have it (P-21). */
 export const room = "";
 
+/** Why a message has no answer. The old connection may deliver it even after the next one has caught up. */
+export const lost = "perhaps not sent: the connection was lost";
+
 /** If the room has more messages than this... */
 const maxRoom = 1000;
 /** ...it is truncated to this many. Older ones load again when the user scrolls up. */
@@ -245,7 +248,7 @@ export class Chat {
     if (c.has(line.id)) return null;
     // The server got this message of ours before the connection was lost, or answered with ID 0 (X-4).
     const lacksID = (/** @type {Message} */ m) =>
-      m.state === "unsure" || (m.state === "sent" && m.mine && m.id === 0 && m.time.getTime() === line.time?.getTime());
+      m.state === "sent" ? m.mine && m.id === 0 && m.time.getTime() === line.time?.getTime() : m.state === "unsure" || m.why === lost;
     const own = line.id > 0 && c.messages.find((m) => lacksID(m) && m.from === line.from && m.text === line.text);
     if (own) {
       this.confirm(c, own, line);
@@ -395,15 +398,9 @@ export class Chat {
     this.onchange();
   }
 
-  /**
-   * The room is up to date. Unsure messages are not in it, so the server did not get them,
-   * unless messages are missing.
-   * @param {boolean} gap
-   */
-  caughtUp(gap) {
-    for (const [c, m] of this.#own("unsure")) {
-      this.refuse(c, m, `${c === this.room && !gap ? "" : "perhaps "}not sent: the connection was lost`);
-    }
+  /** The room is up to date, and unsure messages are not in it. */
+  caughtUp() {
+    for (const [c, m] of this.#own("unsure")) this.refuse(c, m, lost);
   }
 
   /** The ID after which history continues. An unsure message of ours may come before the newest one. */

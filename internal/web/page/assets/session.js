@@ -1,5 +1,6 @@
 // The page's side of the protocol: it logs in, loads missed messages, sends ours, and
 // handles the answers.
+import { lost } from "./chat.js";
 import { isName } from "./protocol.js";
 import { Disconnected, pauseAfter, Wire } from "./wire.js";
 
@@ -109,17 +110,14 @@ export class Session {
     const chat = this.#chat;
     const from = chat.last;
     let last = from;
-    let gap = chat.gapNext;
     const first = chat.room.newest === 0;
     for (let more = !first, blocks = 0; more; blocks++) {
       if (blocks === maxBlocks) {
         last = await this.#loadNewest(from, true);
-        gap = true;
         break;
       }
       const { line, block } = await this.#wire.request(`history since ${last}`);
       chat.gapNext = line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
-      gap ||= chat.gapNext;
       chat.addHistory(block, from);
       last = block.at(-1)?.id ?? last;
       // In a busy room there is always another one, but soon the live messages continue the block.
@@ -127,13 +125,12 @@ export class Session {
       if (block.length === 0 && line.gap && (await this.#wentBack(last))) last = await this.#loadNewest(last);
     }
     if (first) last = await this.#loadNewest(0);
-    gap ||= first && last > 0; // an unsure message may be before the newest block
     const deferred = this.#deferred ?? [];
     this.#deferred = null;
     // A public message without a stamp came before the answer to `stamp`, so it is in the
     // history. One with ID 0 is in no history (X-3).
     for (const line of deferred) if (line.id > last || (line.id === 0 && line.time)) chat.receive(line);
-    chat.caughtUp(gap);
+    chat.caughtUp();
   }
 
   /**
@@ -240,6 +237,7 @@ export class Session {
   async send(c, text) {
     const m = this.#chat.addOwn(c.name, text);
     if (m.text === "") return this.#chat.discard(c, m);
+    const leaves = this.link.state === "open";
     try {
       const { line } = await this.#wire.request(c.name ? `privmsg ${c.name} ${m.text}` : `msg ${m.text}`);
       if (line.kind !== "msgok") return this.#refused(c, m, line);
@@ -247,7 +245,7 @@ export class Session {
       if (!this.#chat.me.sure && m.id > 0) await this.#findName(m.id);
     } catch (error) {
       ignoreDisconnect(error);
-      if (m.state === "waiting") this.#chat.refuse(c, m, "not sent: not connected");
+      if (m.state === "waiting") this.#chat.refuse(c, m, leaves ? lost : "not sent: not connected");
     }
   }
 

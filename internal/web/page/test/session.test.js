@@ -157,19 +157,21 @@ test("if the server has lost its newest messages, the page keeps them, and the g
   assert.deepEqual(gaps(), [false, false, true]);
 });
 
-test("a message without an answer may be in a gap", async () => {
+test("the old connection may deliver a message after the catch-up", async () => {
   await greet(["history 1", line(11, "bob", "a")]);
   session.send(chat.room, "hi");
-  await greetAgain(["history 1 gap", line(20, "bob", "b")]);
-  await socket.receive("history 0");
-  assert.match(JSON.stringify(chat.room.messages), /perhaps not sent/);
+  await greetAgain(["history 0"]);
+  assert.match(chat.room.messages[1].why, /^perhaps not sent/);
+  await socket.receive(line(12, "Anonymous7", "hi"));
+  assert.deepEqual(states(), ["sent", "sent"]);
 });
 
-test("a message without an answer may be before the newest block of a room that was empty", async () => {
+test("a message without an answer may have arrived, also if its conversation was closed", async () => {
   await greet(["history 0"]);
-  session.send(chat.room, "hi");
-  await greetAgain(["history 1", line(200, "bob", "b")]);
-  assert.match(JSON.stringify(chat.room.messages), /perhaps not sent/);
+  session.send(chat.conversation("bob"), "bye");
+  chat.close("bob");
+  await greetAgain(["history 0"]);
+  assert.match(chat.conversation("bob").messages[0].why, /^perhaps not sent/);
 });
 
 test("after a restart with an earlier clock and no history, new messages follow the old ones (X-7)", async () => {
