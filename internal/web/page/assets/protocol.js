@@ -89,7 +89,7 @@ export function explain(direction, line) {
  * @param {string} text
  */
 export function clean(text) {
-  const line = text.replace(/\r\n|\r|\n/g, " ");
+  const line = text.replace(/\r\n|[\n\v\f\r\u0085\u2028\u2029]/g, " ");
   let end = line.length;
   while (end > 0 && line.charCodeAt(end - 1) <= 0x20) end--;
   return harmless(line.slice(0, end)).toWellFormed();

@@ -66,8 +66,8 @@ test("each line that the page sends or receives has a meaning and a rule", () =>
 
 test("clean returns a text as the server will deliver it", () => {
   assert.equal(clean(" two\nlines\r\nand\ttabs  \n"), " two lines and\ttabs");
-  assert.equal(clean("\u001b[31mred\u0085\u007f"), "?[31mred??");
-  assert.equal(clean("a\u2028b\u2029c\v\f\x1ed"), "a?b?c???d");
+  assert.equal(clean("\u001b[31mred\u0086\u007f"), "?[31mred??");
+  assert.equal(clean("a\u2028b\u2029c\v\f\u0085\x1ed"), "a b c   ?d");
   assert.equal(clean(" \t\r\n"), "");
   assert.equal(clean("half \ud800 a character"), "half \ufffd a character");
 });
