@@ -2,6 +2,7 @@ package main
 
 import (
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"parley/proto"
@@ -17,6 +18,25 @@ func TestScriptGivesUp(t *testing.T) {
 		return proto.CmdUnsupported
 	})
 	runs(t.Context(), t, "one\ntwo\n", exitFailed, "not all lines were sent: .*--timeout", "chat", address, "--timeout", "2s")
+}
+
+func TestScriptKeepsItsName(t *testing.T) {
+	t.Parallel()
+	var gone atomic.Bool
+	address := misbehave(t, func(line string) string {
+		switch verb, _, _ := strings.Cut(line, " "); {
+		case verb == "login" && gone.Load():
+			return "loginerr username already in use\n"
+		case verb == "login":
+			return "loginok\n"
+		case verb == "msg" && gone.Swap(true):
+			t.Errorf("%q has left without a name", line)
+		case verb == "msg":
+			return ""
+		}
+		return proto.CmdUnsupported
+	})
+	runs(t.Context(), t, "one\ntwo\nthree\n", exitFailed, "not all lines were sent", "chat", "ci@"+address, "--timeout", "2s")
 }
 
 // Rules: P-61

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"parley/internal/chat"
+	"parley/internal/chat/uplink"
 	"parley/internal/terminal"
 )
 
@@ -79,6 +80,9 @@ func (p *pastes) forget() {
 // submit is [chat.Chat.Enter] for a line that may have labels. It runs no command from
 // them, but leaves one that the user may have typed in the editor.
 func (d *display) submit(line string) error {
+	if s := d.Status; d.opts.Script && s.State == uplink.Online && s.Err != nil && !chat.IsCommand(line) {
+		return fmt.Errorf("not sent without your name: %w", s.Err) // the old connection may still have it (P-11)
+	}
 	if d.editor == nil || !strings.ContainsRune(line, labelStart) {
 		d.pastes.forget()
 		return d.Enter(line)
