@@ -6,9 +6,11 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -73,6 +75,27 @@ func TestCancelledBuildLeavesNoProcess(t *testing.T) {
 	if text, _ := io.ReadAll(output); len(text) > 0 { // it ends with the last process
 		t.Errorf("the build has printed %q", text)
 	}
+}
+
+// make deletes a half-written file only after a signal that it can catch.
+func TestCancelledBuildMayTidyUp(t *testing.T) {
+	folder := t.TempDir()
+	pipe := filepath.Join(folder, "pipe")
+	if err := exec.Command("mkfifo", pipe).Run(); err != nil || signal.Ignored(syscall.SIGHUP) {
+		t.Skip("it needs pipes and SIGHUP: ", err)
+	}
+	p := &progress.Program{Folder: folder, Course: course.Default(), Command: course.Program{Build: "trap 'echo >tidy' HUP; sleep 20 >pipe & wait"}}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var building sync.WaitGroup
+	building.Go(func() { _ = p.Build(ctx) })
+	output, err := os.Open(pipe) // it waits for the build
+	must(t, err)
+	defer output.Close()
+	cancel()
+	building.Wait()
+	_, err = os.Stat(filepath.Join(folder, "tidy"))
+	must(t, err)
 }
 
 func TestTimeLimits(t *testing.T) {

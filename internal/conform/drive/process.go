@@ -32,15 +32,17 @@ func run(cmd *exec.Cmd, sweep bool) error {
 	cmd.Env = cmd.Environ()
 	f := newFamily(cmd, false)
 	if cmd.Cancel != nil { // the terminal's Ctrl+C does not reach the family
-		cmd.Cancel = func() error { f.kill(); return nil }
+		cmd.Cancel = func() error { sweep = true; f.hangUp(); return nil } // make then deletes a half-written file
+		cmd.WaitDelay = cmp.Or(cmd.WaitDelay, hangUpTime)
 	}
 	if err := f.start(); err != nil {
 		return err
 	}
+	err := cmd.Wait()
 	if sweep {
-		defer f.sweep()
+		f.sweep()
 	}
-	return cmd.Wait()
+	return err
 }
 
 // process is a running program with all its descendants.
