@@ -45,10 +45,8 @@ func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
 	slices.SortFunc(marks, func(a, b *conform.Check) int { return a.Step - b.Step })
 	runs, err := p.probe(ctx, marks)
 	for i, c := range marks {
-		if isRight(runs[i]) {
+		if isRight(runs[i]) || s.Furthest == 1 && forwards(runs[i]) { // an echo may go to the wrong client
 			s.Furthest = c.Step
-		} else if c.Until != 0 && acknowledges(runs[i]) {
-			reached = max(reached, c.Until+1) // a mistake in every line hides the later landmarks
 		}
 	}
 	for i, c := range marks {
@@ -59,10 +57,22 @@ func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
 	return s.Furthest, err
 }
 
-// acknowledges reports whether a server has answered with msgok. It is then past the echo.
-func acknowledges(run *conform.Report) bool {
-	return run != nil && slices.ContainsFunc(run.Results[0].Events, func(e record.Event) bool {
-		return e.Kind == record.Received && strings.HasPrefix(e.Data, "msgok")
+// forwards reports whether alice's message has reached another client, in whatever form. A mistake
+// in every line fails all landmarks, but such a server is past the echo.
+func forwards(run *conform.Report) bool {
+	if run == nil || run.Results[0].Check.ID != "msg-reaches-others" {
+		return false
+	}
+	result := &run.Results[0]
+	return slices.ContainsFunc(result.Events, func(e record.Event) bool {
+		return e.Kind == record.Received && e.Who != "alice" && strings.Contains(e.Data, result.Token)
+	})
+}
+
+// replaces reports whether a later step removes the feature of an earlier one, such as the echo.
+func (p *Program) replaces(earlier, later int) bool {
+	return earlier < later && slices.ContainsFunc(catalog.For(p.Part), func(c *conform.Check) bool {
+		return isLandmark(c) && c.HoldsAt(earlier) && !c.HoldsAt(later)
 	})
 }
 

@@ -86,8 +86,8 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 	climbed()
 	// Work on one step can break earlier ones, and their checks ask for more at later steps.
 	last, at := max(s.Step, first), passed
-	if slices.ContainsFunc(catalog.For(s.Program.Part), func(c *conform.Check) bool { return isLandmark(c) && c.HoldsAt(passed) && !c.HoldsAt(last) }) {
-		at = last // the failing step replaces a feature, such as the echo, which earlier checks would need
+	if s.Program.replaces(passed, last) {
+		at = last // earlier checks would need that feature
 	}
 	return s.verify(ctx, conform.Options{Step: at}, func(c *conform.Check) bool {
 		return c.Step < max(passed, first) && c.HoldsAt(last)

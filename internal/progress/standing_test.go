@@ -139,9 +139,17 @@ func TestWrongLineEndsAreNoMissingEcho(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
 	s.solve(conform.Server, 21, `+ b"\n")`, `+ b"\r\n")`)
-	if screen := s.check(conform.Server, 0, `\r\n`); strings.Contains(screen, "echo") {
+	if screen := s.check(conform.Server, 0, `\r\n`, "although step 14 works"); strings.Contains(screen, "echo") {
 		t.Error(screen)
 	}
+}
+
+// At step 14, only the line to the other clients shows that a server is past the echo.
+func TestWrongForwardingIsNoMissingEcho(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 14, `f"msg {self.name} {text}"`, "text")
+	s.check(conform.Server, 0, "Step 14 does not pass yet.", "it forwards only the text", "Step 14: forward")
 }
 
 func TestStepsThatNoCheckSees(t *testing.T) {

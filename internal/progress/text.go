@@ -155,7 +155,7 @@ func (v *Screen) task(s *Standing) {
 	if later := p.Course.Parts[slices.Index(p.Course.Parts, p.Part)+1:]; next == 0 && len(later) > 0 {
 		v.printf("\nThe next part is in %s.\n", course.Page(later[0]))
 	}
-	if next == 0 || s.isDown() {
+	if next == 0 || s.isDown() || p.replaces(next, s.Furthest) {
 		return
 	}
 	if next < s.Step && !s.Passes() {
