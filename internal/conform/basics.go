@@ -150,3 +150,16 @@ func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
 		p.t.Pause(pause)
 	}
 }
+
+// DiscardsInput checks whether the server reads after its last line, and not only waits (P-15). Closing
+// a socket with unread input sends a reset. Otherwise only the next byte provokes one.
+func (p *Peer) DiscardsInput() (wrong string) {
+	p.Ended()
+	p.t.Note("EOF has arrived. Now %s sends one more line, and waits until the server has closed the socket.", p.Who)
+	p.TrySend("x\n")
+	p.t.Pause(Lingering + Lingering/4)
+	if !p.TrySend("x\n") {
+		return "it left the line after EOF unread, and so reset the connection"
+	}
+	return ""
+}

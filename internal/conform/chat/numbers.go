@@ -109,13 +109,21 @@ func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
 }
 
 func endsInOrder(t *conform.ServerT) {
-	for _, c := range []struct{ who, line string }{{"browser", "GET / HTTP/1.1\r"}, {"secure", "\x16\x03\x01"}} {
+	const request = "GET / HTTP/1.1\r"
+	for _, c := range []struct {
+		who, line string
+		judge     func(p *conform.Peer, asked time.Time) string
+	}{
+		{"browser", request, (*conform.Peer).EndsInOrder},
+		{"secure", "\x16\x03\x01", (*conform.Peer).EndsInOrder},
+		{"quiet", request, func(p *conform.Peer, _ time.Time) string { return p.DiscardsInput() }},
+	} {
 		late := t.InTime(func(attempt int) string {
 			browser := t.Dial(fmt.Sprint(c.who, attempt))
 			asked := time.Now()
 			browser.Send(c.line)
 			browser.ExpectLine(notSupported)
-			return browser.EndsInOrder(asked)
+			return c.judge(browser, asked)
 		})
 		if late != "" {
 			t.Fail(conform.Closed, fmt.Sprintf("the last line, EOF immediately after it, and then a reader for %v", conform.Lingering), "%s", late)

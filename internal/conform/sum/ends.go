@@ -79,7 +79,12 @@ func endsInOrder(t *conform.ServerT) {
 		p := t.Connect(fmt.Sprintf("alice%d", attempt))
 		asked := time.Now()
 		p.Send("game over")
-		return p.EndsInOrder(asked)
+		if late := p.EndsInOrder(asked); late != "" {
+			return late
+		}
+		p = t.Connect(fmt.Sprintf("bob%d", attempt))
+		p.Send("game over")
+		return p.DiscardsInput()
 	})
 	if late != "" {
 		t.Fail(conform.Closed, fmt.Sprintf("EOF at once, and then a reader for %v", conform.Lingering), "%s", late)

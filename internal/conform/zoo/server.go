@@ -159,6 +159,10 @@ func hangUp(conn net.Conn, f flaws) {
 		read(lingering + late)
 		return
 	}
+	if f.has("lingers-asleep") {
+		pause(lingering)
+		return
+	}
 	read(lingering)
 }
 

@@ -122,6 +122,7 @@ var chatFlaws = []flaw{
 	{"obeys-a-long-request", proto.P17, "browser-with-a-long-path", "runs the body of a request whose first line is too long"},
 	{"obeys-webrtc", proto.P17, "browser-refused", "runs the commands in a browser's request for a relay"},
 	{"sees-tls-in-any-line", proto.P17, "browser-refused", "ends a connection if any line begins like a TLS handshake"},
+	{"lingers-asleep", proto.P15, "ends-in-order", "waits a second after it has ended a connection, but reads nothing"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
 	// Access tokens.
