@@ -19,7 +19,8 @@ func (rep *Report) judge() {
 	for _, reason := range slices.Sorted(maps.Keys(c.Disconnected)) {
 		rep.find(true, "Disconnected clients: %d (%s). They had read all the time.", c.Disconnected[reason], reason)
 	}
-	rep.find(n.Lost > 0, "Lost messages: %d. The server acknowledged them, but did not deliver them to everybody.", n.Lost)
+	rep.find(n.Lost > 0 && rep.Interrupted, "Missing messages: %d. They may have been on their way when the interrupted run ended.", n.Lost)
+	rep.find(n.Lost > 0 && !rep.Interrupted, "Lost messages: %d. The server acknowledged them, but did not deliver them to everybody.", n.Lost)
 	rep.find(n.Duplicated > 0, "Duplicated messages: %d.", n.Duplicated)
 	rep.find(n.Reordered > 0, "Messages out of order: %d. They arrived after a later one of the same sender.", n.Reordered)
 	rep.find(n.Unknown > 0, "Unknown lines: %d. Nobody sent them, or they changed on the way.", n.Unknown)

@@ -309,6 +309,15 @@ func TestInterruptAtTheEnd(t *testing.T) {
 	}
 }
 
+// The run has not waited for the last messages, so it cannot say that the server has lost them.
+func TestInterruptBlamesNobody(t *testing.T) {
+	rep := &Report{Interrupted: true, Lines: Lines{Lost: 3}}
+	rep.judge()
+	if len(rep.Findings) != 1 || !strings.Contains(rep.Findings[0], "on their way") {
+		t.Errorf("got %q", rep.Findings)
+	}
+}
+
 func TestInterruptBeforeTheFirstLogin(t *testing.T) {
 	r := relay(t, start(t, nil))
 	ctx, cancel := context.WithCancel(t.Context())
