@@ -56,6 +56,11 @@ func (r *Room) Delete(sequence uint64) error {
 	return r.remote().streams[Messages].DeleteMsg(context.Background(), sequence)
 }
 
+// DeleteStream deletes the log of messages, as an operator does.
+func (r *Room) DeleteStream() error {
+	return r.remote().js.DeleteStream(context.Background(), r.opts.stream(Messages))
+}
+
 // FollowMessages reads the log of messages again from its beginning.
 func (r *Room) FollowMessages(ctx context.Context) (<-chan Entry, error) {
 	return r.remote().Follow(ctx, Messages, 1)

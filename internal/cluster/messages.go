@@ -216,7 +216,8 @@ func (l *link) measure() error {
 			at = 0
 		case at > has.Last:
 			r.opts.Log.Error("NATS has lost messages that it had acknowledged", "last", has.Last, "delivered", at)
-		case at+1 < has.First: // the log has dropped what our members have missed
+		}
+		if at+1 < has.First { // the log has dropped what our members have missed
 			at = has.First - 1
 			r.history.Start(idOf(has.FirstID, has.First))
 		}

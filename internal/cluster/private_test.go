@@ -202,6 +202,19 @@ func TestWaitingPrivateMessagesTakeTurns(t *testing.T) {
 
 // A private message waits for earlier public ones, but not for those that have expired.
 func TestPrivateMessageAfterExpiredOnes(t *testing.T) {
+	t.Run("same stream", func(t *testing.T) { whisperAfterExpiry(t, func(*cluster.Room) {}) })
+	t.Run("new stream", func(t *testing.T) {
+		whisperAfterExpiry(t, func(one *cluster.Room) {
+			if err := one.DeleteStream(); err != nil {
+				t.Fatal(err)
+			}
+			one.Interrupt()
+			eventually(t, "one is together", func() bool { return one.Partitioned() == nil })
+		})
+	})
+}
+
+func whisperAfterExpiry(t *testing.T, meanwhile func(one *cluster.Room)) {
 	nats := startNATS(t, t.TempDir(), 0)
 	wire := newCable(t, nats)
 	one := open(t, nats, cluster.Options{Node: "one"})
@@ -209,6 +222,7 @@ func TestPrivateMessageAfterExpiredOnes(t *testing.T) {
 	a, b := join(t, one), join(t, two)
 	wire.cut()
 	eventually(t, "two is apart", func() bool { return two.Partitioned() != nil })
+	meanwhile(one)
 	a.says("soon gone")
 	one.Delete(1)
 	wire.heal()
