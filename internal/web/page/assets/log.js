@@ -1,6 +1,7 @@
 // The log of the current conversation. Each message is one element, whose classes depend
 // on the message and on the one before it. While the user reads, the position stays.
 import { arrange, button, byId, el, face, write } from "./dom.js";
+import { isAnonymous } from "./protocol.js";
 import { Scroll } from "./scroll.js";
 import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, shareOf, unfolded, visibleOf } from "./text.js";
 
@@ -390,7 +391,7 @@ export class LogView {
 export function messageClasses(m, before, firstNew, me, mentioned = mentions(m.text, me)) {
   const newDay = !before || !sameDay(before.time, m.time);
   const head = newDay || firstNew || m.gap || before.from !== m.from || m.time.getTime() - before.time.getTime() > together;
-  const mine = m.mine || m.from === me;
+  const mine = m.mine || (m.from === me && !isAnonymous(me)); // each start of the server gives these names out again
   const classes = [m.state === "refused" || m.state === "unsure" ? m.state : "sent"];
   if (newDay) classes.push("day");
   if (m.gap) classes.push("gap");

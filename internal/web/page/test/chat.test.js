@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Chat } from "../assets/chat.js";
+import { messageClasses } from "../assets/log.js";
 import { status } from "../assets/status.js";
 
 test("a refusal brings a closed conversation back", () => {
@@ -15,4 +16,10 @@ test("a refusal brings a closed conversation back", () => {
 
 test("the status has no name until the page can guess one", () => {
   assert.equal(status({ link: { state: "open" }, ready: true }, new Chat()).text, "connected");
+});
+
+test("an old message under our anonymous name is not ours", () => {
+  const classes = (name) => messageClasses({ from: name, text: "hi", time: new Date(), state: "sent" }, null, false, name);
+  assert.doesNotMatch(classes("Anonymous1"), /mine/);
+  assert.match(classes("alice"), /mine/);
 });
