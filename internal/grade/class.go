@@ -106,7 +106,15 @@ func (g *Grade) blocker() string {
 	if g.died != "" {
 		return g.died
 	}
-	for _, r := range g.results {
+	needed := make(map[string]int) // by how many skipped checks
+	for _, c := range catalog.For(g.Part) {
+		if slices.ContainsFunc(g.results, func(r checkResult) bool { return r.ID == c.ID && r.Status == conform.Skipped }) {
+			for _, id := range c.Needs {
+				needed[id]++
+			}
+		}
+	}
+	for _, r := range slices.SortedStableFunc(slices.Values(g.results), func(a, b checkResult) int { return needed[b.ID] - needed[a.ID] }) {
 		switch {
 		case r.Status != conform.Failed || r.overlooked:
 		case r.Kind == conform.Timeout && r.Cause == "":
