@@ -50,7 +50,7 @@ func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
 		}
 	}
 	for i, c := range marks {
-		if !isRight(runs[i]) && c.HoldsAt(max(s.Furthest, reached, 1)) {
+		if !isRight(runs[i]) && c.HoldsAt(max(s.Furthest, reached, 1)) || cannotSync(runs[i]) {
 			return c.Step, err
 		}
 	}

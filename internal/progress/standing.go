@@ -84,6 +84,9 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 		passed = step
 	}
 	climbed()
+	if cannotSync(s.Failure) {
+		return nil
+	}
 	// Work on one step can break earlier ones, and their checks ask for more at later steps.
 	last, at := max(s.Step, first), passed
 	if s.Program.replaces(passed, last) {
@@ -91,6 +94,14 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 	}
 	return s.verify(ctx, conform.Options{Step: at}, func(c *conform.Check) bool {
 		return c.Step < max(passed, first) && c.HoldsAt(last)
+	})
+}
+
+// cannotSync reports whether a client has a proven mistake in its first command. It then hangs
+// whenever it connects, and the checks of earlier steps would name other mistakes.
+func cannotSync(run *conform.Report) bool {
+	return run != nil && slices.ContainsFunc(run.Results, func(r conform.Result) bool {
+		return r.Check.ID == "client-sync" && r.Cause != ""
 	})
 }
 

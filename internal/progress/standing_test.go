@@ -152,6 +152,14 @@ func TestWrongForwardingIsNoMissingEcho(t *testing.T) {
 	s.check(conform.Server, 0, "Step 14 does not pass yet.", "it forwards only the text", "Step 14: forward")
 }
 
+// Without a newline, the client waits for ever. That is no mistake of the step before.
+func TestMissingNewlineIsNoBrokenDisconnect(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Client, 4, ` + b"\n")`, ")")
+	s.check(conform.Client, 0, "Step 3 does not pass yet.", "without a line feed")
+}
+
 func TestStepsThatNoCheckSees(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
