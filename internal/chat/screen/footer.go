@@ -11,11 +11,6 @@ import (
 	"parley/internal/chat/uplink"
 )
 
-// hasPopup reports whether a popup may cover the body. Unlike popup, it is cheap enough for each key of a paste.
-func (m *model) hasPopup() bool {
-	return m.mode == choosing || m.mode == confirming || m.mode == typing && chat.IsCommand(m.tab().input.left)
-}
-
 // popup draws the rows that cover the lower end of the body.
 func (m *model) popup() []string {
 	switch input := m.tab().input.text(); {

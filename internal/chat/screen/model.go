@@ -152,7 +152,7 @@ func (m *model) adapt(msg tea.Msg) {
 
 // markRead counts visible entries as read, and marks where the user falls behind.
 func (m *model) markRead() {
-	if !m.away && m.chatWidth > 0 && !m.hasPopup() {
+	if !m.away && m.chatWidth > 0 {
 		_, seen := m.Current.Span()
 		if m.tab().held {
 			_, seen = m.tab().visible()
@@ -160,9 +160,6 @@ func (m *model) markRead() {
 		m.Current.See(seen)
 	}
 	for _, conv := range m.Conversations {
-		if conv == m.Current && !m.away && m.hasPopup() {
-			continue // the command may be /new, which needs the old marker
-		}
 		t := m.tabOf(conv)
 		if conv.Unread > 0 && !t.behind {
 			t.marker = conv.Read

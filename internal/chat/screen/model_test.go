@@ -424,23 +424,3 @@ func TestPrivateTextStaysPrivate(t *testing.T) {
 		}
 	}
 }
-
-func TestMessageBehindPopupIsUnread(t *testing.T) {
-	m := online(80, 12)
-	m.hearLines(0, 20)
-	m.keys("/msg bob hi")
-	m.hear("msg", "bea", "covered")
-	m.keys("<enter>")
-	m.shows(t, `everyone +\(1\)`)
-}
-
-func TestPopupLeavesTheFirstUnreadLine(t *testing.T) {
-	m := online(80, 12)
-	m.Update(tea.BlurMsg{})
-	m.hearLines(0, 50)
-	m.Update(tea.FocusMsg{})
-	m.keys("/new")
-	m.hearLines(50, 51)
-	m.keys("<enter>")
-	m.shows(t, `line 0 of`)
-}
