@@ -247,8 +247,10 @@ export class Chat {
   #add(c, line) {
     if (c.has(line.id)) return null;
     // The server got this message of ours before the connection was lost, or answered with ID 0.
-    const lacksID = (/** @type {Message} */ m) =>
-      m.state === "sent" ? m.mine && m.id === 0 && m.time.getTime() === line.time?.getTime() : m.state === "unsure" || m.why === lost;
+    const lacksID = (/** @type {Message} */ m) => {
+      if (m.state === "sent") return m.mine && m.id === 0 && m.time.getTime() === line.time?.getTime();
+      return m.state === "unsure" || (m.why === lost && line.id > m.at); // an older line only has the same text
+    };
     const own = line.id > 0 && c.messages.find((m) => lacksID(m) && m.from === line.from && m.text === line.text);
     if (own) {
       this.confirm(c, own, line);

@@ -161,9 +161,10 @@ test("the old connection may deliver a message after the catch-up", async () => 
   await greet(["history 1", line(11, "bob", "a")]);
   session.send(chat.room, "hi");
   await greetAgain(["history 0"]);
-  assert.match(chat.room.messages[1].why, /^perhaps not sent/);
+  chat.addOlder([{ id: 5, from: "Anonymous7", text: "hi", time: new Date(0) }]);
+  assert.match(chat.room.messages[2].why, /^perhaps not sent/);
   await socket.receive(line(12, "Anonymous7", "hi"));
-  assert.deepEqual(states(), ["sent", "sent"]);
+  assert.deepEqual(states(), ["sent", "sent", "sent"]);
 });
 
 test("a message without an answer may have arrived, also if its conversation was closed", async () => {
