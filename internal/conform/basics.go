@@ -159,7 +159,7 @@ func (p *Peer) DiscardsInput() (wrong string) {
 	p.TrySend("x\n")
 	p.t.Pause(Lingering + Lingering/4)
 	if !p.TrySend("x\n") {
-		return "it left the line after EOF unread, and so reset the connection"
+		return "it reset the connection: it left the line after EOF unread, or it closes with SO_LINGER 0"
 	}
 	return ""
 }

@@ -157,7 +157,7 @@ func TestMissingNewlineIsNoBrokenDisconnect(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
 	s.solve(conform.Client, 4, ` + b"\n")`, ")")
-	s.check(conform.Client, 0, "Step 3 does not pass yet.", "without a line feed")
+	s.check(conform.Client, 0, "✓?✗", "Step 3 does not pass yet.", "without a line feed")
 }
 
 func TestStepsThatNoCheckSees(t *testing.T) {

@@ -46,7 +46,7 @@ func (v *Screen) bar(s *Standing) {
 			mark, colour = "?", "33"
 		case step == s.Step:
 			mark, colour = "✗", "1;31"
-		case step >= next || s.skips(step):
+		case step >= next || s.skips(step) || step > 1 && cannotSync(s.Failure):
 			mark, colour = "?", "33"
 		}
 		if v.Text.Colour {
