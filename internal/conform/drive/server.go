@@ -58,7 +58,7 @@ const dying = 5 * time.Second
 func (s *Server) awaitPort(ctx context.Context) error {
 	l, err := listenSoon(ctx, s.Address)
 	if err == nil {
-		return l.Close()
+		return rig.Release(l)
 	}
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return err
@@ -165,5 +165,5 @@ func FreeAddress(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return l.Addr().String(), l.Close()
+	return l.Addr().String(), rig.Release(l)
 }

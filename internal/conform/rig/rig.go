@@ -102,7 +102,7 @@ func ListenFixed(ctx context.Context, address net.Addr) (listener net.Listener, 
 }
 
 // StopListening closes the listener, as if the server were not running.
-func (r *Rig) StopListening() { _ = r.listener.Close() }
+func (r *Rig) StopListening() { _ = Release(r.listener) }
 
 // ListenAgain opens the listener again.
 func (r *Rig) ListenAgain(ctx context.Context) error {
