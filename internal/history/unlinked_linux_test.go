@@ -24,7 +24,7 @@ func TestMountedFileIsDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := m.h.Disk(); d.Err == nil || !strings.Contains(d.Err.Error(), "it was deleted") {
-		t.Errorf("nobody is told: %v", d.Err)
+		t.Errorf("the state of the disk is %v", d.Err)
 	}
 	if m.say("meanwhile").Stored() {
 		t.Error("kept in a file that is not there")

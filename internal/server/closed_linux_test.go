@@ -88,6 +88,20 @@ func inKernel(t *testing.T, client net.Conn) bool {
 	return strings.Contains(string(table), ends)
 }
 
+// leaveKernel waits until the kernel has dropped the server's end of each connection.
+func leaveKernel(t *testing.T, clients map[string]net.Conn) {
+	t.Helper()
+	tick, deadline := time.Tick(patience/100), time.Now().Add(patience)
+	for name, client := range clients {
+		for inKernel(t, client) {
+			if (<-tick).After(deadline) {
+				t.Errorf("%s: the kernel still holds the output", name)
+				break
+			}
+		}
+	}
+}
+
 // Rules: P-15
 func TestUnreadOutputLeavesTheKernel(t *testing.T) {
 	t.Parallel()
@@ -99,15 +113,7 @@ func TestUnreadOutputLeavesTheKernel(t *testing.T) {
 	for _, service := range []string{"chat", "tls", "web"} {
 		conns[service] = abandon(t, addrs, service)
 	}
-	tick, deadline := time.Tick(patience/100), time.Now().Add(patience)
-	for service, conn := range conns {
-		for inKernel(t, conn) {
-			if (<-tick).After(deadline) {
-				t.Errorf("%s: the kernel still holds the output", service)
-				break
-			}
-		}
-	}
+	leaveKernel(t, conns)
 }
 
 // Nothing limits how many connections leave a line in the kernel that they never acknowledge.
@@ -148,15 +154,7 @@ func TestLastLineLeavesTheKernel(t *testing.T) {
 			conn.(*net.TCPConn).CloseWrite()
 		}
 	}
-	tick, deadline := time.Tick(patience/100), time.Now().Add(patience)
-	for line, conn := range conns {
-		for inKernel(t, conn) {
-			if (<-tick).After(deadline) {
-				t.Errorf("the kernel still holds the %s", line)
-				break
-			}
-		}
-	}
+	leaveKernel(t, conns)
 }
 
 // A closed connection counts until its client has read the rest. A stop does not discard that.

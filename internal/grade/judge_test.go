@@ -1,0 +1,133 @@
+package grade_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+	"parley/internal/grade"
+)
+
+// Without a sandbox, the checks of a client leave connections on the port of the server. A server
+// without SO_REUSEADDR cannot listen until they are gone.
+func TestServerAfterAClient(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("NOT RUN: connections do not block a port there")
+	}
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	left, err := listener.AcceptTCP()
+	if err = errors.Join(err, listener.Close()); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir()) // the judge changes it
+	job, _ := json.Marshal(grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Server, Port: listener.Addr().(*net.TCPAddr).Port})
+	rest, end := io.Pipe()
+	defer end.Close()
+	var outcome strings.Builder
+	err = grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(job), rest), &outcome, func(context.Context, []string, func([]string) []string) (string, error) {
+		if left.SetLinger(0) == nil && left.Close() == nil { // the first time
+			return "", errors.New("address already in use")
+		}
+		return "", nil
+	})
+	if err != nil || outcome.String() != "{}\n" {
+		t.Errorf("%s, %v", &outcome, err)
+	}
+}
+
+// Build tools leave a daemon, which may keep their output open.
+func TestBuildLeavesAProcess(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs+"build = 'while echo; do sleep 1; done &'", "report.json", report(conform.Passed, ""))
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("%+v, %v", class, err)
+	}
+}
+
+// A build tool compares the times of files. An old program must not seem as new as its source.
+func TestCopyKeepsTimes(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs a shell")
+	}
+	opts, _ := options(t)
+	alice := filepath.Join(opts.Folder, "alice")
+	submit(t, alice, "project.toml", runs+"build = 'test main.c -nt old'", "main.c", "", "old", "", "report.json", report(conform.Passed, ""))
+	if err := os.Chtimes(filepath.Join(alice, "old"), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("got %+v, %v", class, err)
+	}
+}
+
+// ssh passes on locales that the machine lacks, and containers have none.
+func TestSameLocaleForEveryTeacher(t *testing.T) {
+	t.Setenv("LANG", "")
+	t.Setenv("LC_CTYPE", "UTF-8")
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs+`build = 'test "$LC_ALL$LC_CTYPE$LANG" = C.UTF-8'`, "report.json", report(conform.Passed, ""))
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("%+v, %v", class, err)
+	}
+}
+
+// Without a sandbox, a process that one build has left could hold the port of all later students.
+func TestBuildLeavesNoProcess(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs a shell")
+	}
+	opts, _ := options(t)
+	pipe := filepath.Join(t.TempDir(), "pipe")
+	if err := exec.Command("mkfifo", pipe).Run(); err != nil {
+		t.Fatal(err)
+	}
+	submit(t, filepath.Join(opts.Folder, "alice"), "project.toml", runs+"build = 'sh build.sh'\n",
+		"build.sh", "exec >"+pipe+" 2>&1; (sleep 20; echo left) &", "report.json", report(conform.Passed, ""))
+	printed := make(chan []byte)
+	go func() {
+		text, _ := os.ReadFile(pipe) // it ends with the last process
+		printed <- text
+	}()
+	if _, err := grade.Run(t.Context(), opts); err != nil {
+		t.Fatal(err)
+	}
+	if text := <-printed; len(text) > 0 {
+		t.Errorf("the build has printed %q", text)
+	}
+}
+
+// A sandbox shows some folders as a whole. No submission and no grade may be in them.
+func TestClassInAVisibleFolder(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, filepath.Join(opts.Folder, "alice"), "project.toml", runs)
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(opts.Folder, link); err != nil {
+		t.Skip("NOT RUN:", err)
+	}
+	opts.Sandbox = true
+	for _, visible := range []string{opts.Folder, link, filepath.Dir(opts.Results)} {
+		opts.Read = []string{visible}
+		if _, err := grade.Run(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "could read") {
+			t.Errorf("with %s: %v", visible, err)
+		}
+	}
+}
