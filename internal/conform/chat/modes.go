@@ -152,7 +152,7 @@ func read(t *conform.ServerT, p *conform.Peer) []string {
 
 func own(t *conform.ServerT, lines []string) []string {
 	token := t.Text("")
-	return slices.DeleteFunc(lines, func(line string) bool { return !strings.HasSuffix(line, token) })
+	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return !strings.HasSuffix(line, token) })
 }
 
 // compare fails the check if an inbox differs from what it must contain.

@@ -1,6 +1,7 @@
 package chat_test
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -93,6 +94,26 @@ func TestCommandedPassAmongPeople(t *testing.T) {
 	defer leave()
 	for _, dialect := range []conform.Dialect{conform.DialectCourse, conform.DialectParley} {
 		allPassed(t, runCommanded(t, conform.Options{Address: address, SpamBlock: block, Dialect: dialect}))
+	}
+}
+
+// Messages of other people take room in an inbox too.
+func TestInboxLimitsAmongPeople(t *testing.T) {
+	address := parley(t, block)
+	stranger, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stranger.Close()
+	go func() {
+		for lines := bufio.NewScanner(stranger); lines.Scan(); {
+			if strings.Contains(lines.Text(), " long 100,") {
+				_, _ = fmt.Fprintf(stranger, "msg %s\n", strings.Repeat("x", 15_000))
+			}
+		}
+	}()
+	if r := runAlone(t, "inbox-limits", conform.Options{Address: address, Dialect: conform.DialectParley}); r.Status != conform.Passed {
+		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
 
