@@ -33,12 +33,13 @@ func Numbers() []Number {
 			[]string{"1 s", "30 s"},
 			[]string{
 				"name-free-after-close", "name-free-after-reset", "name-free-after-half-a-line", "users-gone-after-close", "users-gone-after-reset",
-				"name-free-in-any-state", "users-gone-without-a-line", "privmsg-to-one-who-left",
+				"name-free-in-any-state", "users-gone-without-a-line", "privmsg-to-one-who-left", "msg-count-after-close",
 			},
-			"In the dialect of the course, within `--timeout`. Clients vanish without a close only if the network fails, so the server's tests cover the 30 s.",
+			"In the dialect of the course, within `--timeout`. Clients vanish without a close only if the network fails, so the server's tests cover the 30 s. " +
+				"A half-close while much output waits is not checked, because P-71(a) lets a server notice it late.",
 		},
 		{"P-12", []string{"100 ms"}, []string{"member-in-time"}, ""},
-		{"P-15", []string{"1 s"}, []string{"ends-in-order", "sum-ends-in-order"}, "EOF must come within half of it."},
+		{"P-15", []string{"1 s"}, []string{"ends-in-order", "sum-ends-in-order"}, "EOF must come within half of it. The checks send only 72 KiB after it."},
 		{"P-20", []string{"1"}, []string{"given-name-new"}, "The check covers that numbers increase. The first number is visible only after a restart."},
 		{"P-21", []string{"1", "32 characters"}, []string{"name-length", "login-without-name"}, ""},
 		{"P-50", []string{"0"}, []string{"msg-count-without-sender"}, ""},

@@ -21,6 +21,13 @@ var numbers = []*conform.Check{
 		TestServer: nameFreeInAnyState,
 	},
 	{
+		ID: "msg-count-after-close", Rule: proto.P11, Also: []proto.Rule{proto.P50}, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
+		Title:      "One second after a connection has closed, `msgok N` no longer counts it",
+		Hint:       "Use one collection for the list of users and for the recipients. Do not wait for a failed write to remove a client.",
+		Needs:      []string{"msg-count-without-sender", "users-gone-after-close"},
+		TestServer: msgCountAfterClose,
+	},
+	{
 		ID: "member-in-time", Rule: proto.P12, Also: []proto.Rule{proto.P55}, Phase: conform.Alone, Step: answersFrom, Points: 1, Strict: true,
 		Title:      "A silent client is a member within 100 ms after connecting",
 		Hint:       "Add a client to the collection when you accept it. Do not wait for its first line.",
@@ -35,10 +42,10 @@ var numbers = []*conform.Check{
 		TestServer: endsInOrder,
 	},
 	{
-		ID: "inbox-limits", Rule: proto.P54, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
+		ID: "inbox-limits", Rule: proto.P54, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "The inbox stores the newest 1,000 messages, up to 1 MiB",
 		Hint:       "Count all messages, public and private, and their bytes, and drop the oldest ones until both counts are within their limits.",
-		Needs:      []string{"inbox-many", "inbox-own", "privmsg-delivered", "long-line-4000", "two-in-one-segment"},
+		Needs:      []string{"inbox-many", "inbox-own", "privmsg-delivered", "long-line-4000", "two-in-one-segment", "text-letters", "cut-character"},
 		TestServer: inboxLimits,
 	},
 	{
@@ -162,7 +169,8 @@ func inboxLimits(t *conform.ServerT) {
 	t.Note("More than 1 MiB arrives for them.")
 	const long = 4000
 	sent = overfill("orator", inboxBytes/long/10+4, func(number int) string {
-		return fmt.Sprintf("long %d,%s", number, strings.Repeat(t.Text(""), long/len(t.Text(""))))
+		word := t.Text("ø") // two bytes, but one character
+		return fmt.Sprintf("long %d,%s", number, strings.Repeat(word, long/len(word)))
 	})
 	holdsInboxBytes(t, alice, sent[alice])
 	holdsInboxBytes(t, bob, sent[bob])

@@ -212,17 +212,7 @@ func msgCountWithoutSender(t *conform.ServerT) {
 	var n, others int
 	for range rounds {
 		alice := member(t, "alice")
-		n = countOf(t, alice)
-		alice.Send("users")
-		list := answer(t, alice)
-		names := strings.Fields(strings.TrimPrefix(list, "users"))
-		if !strings.HasPrefix(list, "users") {
-			t.Skip("it requires the answer to `users`, to know the number of clients")
-		}
-		others = len(names)
-		if slices.Contains(names, alice.Name) {
-			others--
-		}
+		n, others = countOf(t, alice), othersListed(t, alice)
 		alice.Leave()
 		if n == others {
 			return
@@ -230,6 +220,36 @@ func msgCountWithoutSender(t *conform.ServerT) {
 		t.Pause(betweenRounds)
 	}
 	t.Fail(conform.WrongLine, fmt.Sprintf("`msgok %d`, because the answer to `users` has %d other clients", others, others), "it was `msgok %d`", n)
+}
+
+// othersListed returns how many clients other than p are in the answer to `users`.
+func othersListed(t *conform.ServerT, p *conform.Peer) int {
+	p.Send("users")
+	list, ok := strings.CutPrefix(answer(t, p), "users")
+	if !ok {
+		t.Skip("it requires the answer to `users`, to know the number of clients")
+	}
+	names := strings.Fields(list)
+	if slices.Contains(names, p.Name) {
+		return len(names) - 1
+	}
+	return len(names)
+}
+
+// msgCountAfterClose sends only one message after the close. A failed write could hide the mistake from a second one.
+func msgCountAfterClose(t *conform.ServerT) {
+	alice := member(t, "alice")
+	late := t.InTime(func(attempt int) string {
+		member(t, fmt.Sprint("bob", attempt)).Close()
+		t.Let(afterLeaving(t))
+		if n, others := countOf(t, alice), othersListed(t, alice); n > others {
+			return fmt.Sprintf("alice got `msgok %d`, but the answer to `users` has %d other clients", n, others)
+		}
+		return ""
+	})
+	if late != "" {
+		t.Fail(conform.WrongLine, fmt.Sprintf("`msgok N` not to count bob %v after he has disconnected", afterLeaving(t)), "%s", late)
+	}
 }
 
 // msgCountAlone is msgCountWithoutSender for a server that cannot list its users yet.

@@ -282,6 +282,7 @@ func spamBlockNotProlonged(t *conform.ServerT) {
 	stillRefused(t, alice, "too early")
 	if !t.Course() {
 		refusedToTheEnd(t, alice)
+		keepsTrying(t, alice)
 	}
 	t.Note("%v after the first refusal, the block must be over.", afterBlock(t))
 	t.Pause(afterBlock(t) - time.Since(alice.known))
@@ -307,6 +308,20 @@ func refusedToTheEnd(t *conform.ServerT, p block) {
 			t.Fail(conform.WrongLine, fmt.Sprintf("%s, N being the remaining seconds, rounded up", conform.Quote("msgerr spam, blocked for N s\n")),
 				"%s got %s when %.2f s were left", p.Who, conform.Quote(line+"\n"), most.Seconds())
 		}
+	}
+}
+
+// keepsTrying publishes ten messages from p in the last moments of the block. They must not count after it.
+func keepsTrying(t *conform.ServerT, p block) {
+	t.Pause(afterBlock(t) - 800*time.Millisecond - time.Since(p.known))
+	t.Note("Alice sends ten more messages. If the server refuses them, they do not count.")
+	p.SendTogether(slices.Repeat([]string{"msg " + t.Text("now?")}, rate)...)
+	accepted := false
+	for range rate {
+		accepted = !isMessageError(answer(t, p.Peer)) || accepted
+	}
+	if accepted {
+		t.Pause(time.Second + conform.Gap)
 	}
 }
 

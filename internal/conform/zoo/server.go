@@ -51,8 +51,9 @@ type member struct {
 	busy      bool
 	second    time.Time // when counting began
 	delivered int
-	synced    bool // has sent sync
-	renamed   bool // has logged in more than once
+	departure time.Time // when another member last left
+	synced    bool      // has sent sync
+	renamed   bool      // has logged in more than once
 
 	lost bool // only the connection is left of this client, because its goroutine has "died"; belongs to that
 }
@@ -163,6 +164,11 @@ func hangUp(conn net.Conn, f flaws) {
 		pause(lingering)
 		return
 	}
+	if f.has("lingers-for-64-kib") {
+		_ = conn.SetReadDeadline(time.Now().Add(lingering))
+		_, _ = io.CopyN(io.Discard, conn, 64<<10)
+		return
+	}
 	read(lingering)
 }
 
@@ -215,6 +221,11 @@ func (c *chat) leave(m *member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.remove(m)
+	if c.has("counts-the-departed") {
+		for _, other := range c.members {
+			other.departure = time.Now()
+		}
+	}
 	if c.has("announces-leaves") {
 		c.publish(m, "msg server "+m.name+" has left")
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // msg publishes a message to all other members (P-50).
@@ -21,7 +22,7 @@ func (c *chat) msg(m *member, text string) string {
 	switch {
 	case c.has("forgets-msgok"):
 		return silence
-	case c.has("counts-the-sender"):
+	case c.has("counts-the-sender"), c.has("counts-the-departed") && time.Since(m.departure) < late:
 		reached++
 	case c.has("counts-the-authorized"):
 		reached = 0
@@ -221,6 +222,8 @@ func (c *chat) store(m *member, line string) {
 		maxLines /= 2
 	case c.has("inbox-of-any-size"):
 		maxBytes *= 100
+	case c.has("inbox-counts-characters"):
+		maxBytes = int(int64(maxBytes) * int64(len(line)) / int64(utf8.RuneCountInString(line))) // exact if the lines are alike
 	}
 	if c.has("one-inbox-for-all") {
 		for _, other := range c.members {
@@ -359,6 +362,8 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 		m.spam.until, left = time.Now().Add(time.Hour), m.spam.block
 	case c.has("prolongs-the-block"):
 		m.spam.until = time.Now().Add(m.spam.block)
+	case c.has("counts-refused-messages"):
+		m.spam.times = append(m.spam.times[max(0, len(m.spam.times)-spamRate+1):], time.Now())
 	case c.has("silent-while-blocked") && !begins:
 		return true, silence
 	}

@@ -89,6 +89,7 @@ var chatFlaws = []flaw{
 	{"adds-words-to-msgok", proto.P50, "msg-answered", "adds words after the number in msgok"},
 	{"counts-the-authorized", proto.P50, "msg-count", "counts only clients with a login in msgok"},
 	{"counts-who-does-not-wait", proto.P50, "msg-count-waiting", "does not count clients in sync mode in msgok"},
+	{"counts-the-departed", proto.P11, "msg-count-after-close", "counts a departed client in the msgok of the remaining ones for more than two seconds"},
 	{"first-word-only", proto.P50, "msg-reaches-others", "splits at every space and forwards only the first word"},
 	{"private-to-everybody", proto.P51, "privmsg-only-recipient", "sends a private message to everybody"},
 	{"private-to-the-sender", proto.P51, "privmsg-delivered", "sends a private message to its sender instead of its recipient"},
@@ -109,6 +110,7 @@ var chatFlaws = []flaw{
 	{"inbox-knows-no-private", proto.P53, "inbox", "stores private messages as public ones in the inbox"},
 	{"inbox-of-500", proto.P54, "inbox-limits", "stores only 500 messages in the inbox"},
 	{"inbox-of-any-size", proto.P54, "inbox-limits", "limits the number of messages in the inbox, but not their bytes"},
+	{"inbox-counts-characters", proto.P54, "inbox-limits", "limits the characters in the inbox instead of their bytes"},
 	{"users-without-anonymous", proto.P55, "users-anonymous", "lists only clients with a login"},
 	{"users-with-commas", proto.P55, "users", "separates the names of users with commas"},
 	{"users-sorted", proto.P55, "users-order", "sorts the list of users by name"},
@@ -123,6 +125,7 @@ var chatFlaws = []flaw{
 	{"obeys-webrtc", proto.P17, "browser-refused", "runs the commands in a browser's request for a relay"},
 	{"sees-tls-in-any-line", proto.P17, "browser-refused", "ends a connection if any line begins like a TLS handshake"},
 	{"lingers-asleep", proto.P15, "ends-in-order", "waits a second after it has ended a connection, but reads nothing"},
+	{"lingers-for-64-kib", proto.P15, "ends-in-order", "reads at most 64 KiB after it has ended a connection"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
 	// Access tokens.
@@ -134,6 +137,7 @@ var chatFlaws = []flaw{
 	{"hangs-at-spam", proto.P43, "burst-answered", "stops to serve a client that publishes more than ten messages within a second"},
 	{"blocks-for-ever", proto.P60, "spam-block-ends", "blocks a client forever"},
 	{"prolongs-the-block", proto.P61, "spam-block-not-prolonged", "restarts the block with each refused message"},
+	{"counts-refused-messages", proto.P60, "spam-block-not-prolonged", "counts refused messages, so that a new block follows the old one"},
 	{"counts-half-a-second", proto.P60, "spam-second", "counts the messages of the last half second"},
 	{"counts-fixed-seconds", proto.P60, "spam-second", "forgets all messages when the first one is a second old"},
 	{"blocks-for-less", proto.P61, "spam-block-not-prolonged", "ends a block after three quarters of its time"},
