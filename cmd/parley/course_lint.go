@@ -163,7 +163,7 @@ func (l *linter) steps(part conform.Target) (first, last int) {
 }
 
 // failure builds a program, and checks the steps that are on. It returns the first failure,
-// or "".
+// or a required check that could not run, or "".
 func (l *linter) failure(ctx context.Context, folder string, part conform.Target, step int) (string, error) {
 	program, err := progress.Open(folder, part, l.course)
 	if err != nil {
@@ -171,8 +171,10 @@ func (l *linter) failure(ctx context.Context, folder string, part conform.Target
 	}
 	s, err := program.Assess(ctx, step)
 	switch {
-	case err != nil || s.Passes():
+	case err != nil:
 		return "", err
+	case s.Passes():
+		return s.Doubt(), nil
 	case s.Build != nil:
 		return "", fmt.Errorf("%w: %s", s.Build, s.Build.First())
 	case s.Absent != nil:

@@ -3,11 +3,13 @@ package progress
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
+	"parley/internal/rules"
 )
 
 // Standing says how far a program is.
@@ -173,6 +175,9 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 			}
 		}
 	}
+	opts.Waiting = func(_ *conform.Check, what string) {
+		s.Program.say("step %d, %d of %d checks, waiting for %s", opts.Step, len(known), len(checks), rules.Conceal(what))
+	}
 	run, err := s.Program.run(ctx, checks, opts)
 	switch {
 	case err != nil:
@@ -202,3 +207,11 @@ func (s *Standing) skips(step int) bool {
 
 // isUncertain reports whether the program passes only as far as the checks could run.
 func (s *Standing) isUncertain() bool { return s.Passes() && len(s.skipped) > 0 }
+
+// Doubt says which required check could not run although nothing has failed, or returns "".
+func (s *Standing) Doubt() string {
+	if !s.isUncertain() {
+		return ""
+	}
+	return fmt.Sprintf("The check %s could not run: %s.", s.skipped[0].Check.ID, s.skipped[0].Message)
+}

@@ -192,6 +192,14 @@ func TestClientWithATypo(t *testing.T) {
 	s.check(conform.Client, 0, "\n  | ModuleNotFoundError")
 }
 
+func TestStatusNamesTheWait(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.SumServer, 1, "def answer(request):", "def answer(request):\n    import time; time.sleep(60)")
+	s.Terminal = true
+	s.check(conform.SumServer, 1, "checks, waiting for a line to ")
+}
+
 func TestSkippedChecksDoNotPass(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")

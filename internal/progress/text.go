@@ -132,7 +132,7 @@ func (v *Screen) details(s *Standing) {
 		text.All = true // there is no flag --all that could show the other events
 		v.printf("\n%s\n", report.New(s.Failure, report.Options{Hide: s.hides()}).Failures(text))
 	case s.isUncertain():
-		text := fmt.Sprintf("The check %s could not run: %s.", s.skipped[0].Check.ID, s.skipped[0].Message)
+		text := s.Doubt()
 		if s.hides() || s.Program.Part == conform.Client && s.skips(discovery) {
 			text = rules.Conceal(text)
 		}
