@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"os"
 	"time"
 
 	"parley/proto"
@@ -100,3 +101,9 @@ var Vacuum = vacuum
 
 // CheckName is the first step of each command of an operator.
 var CheckName = checkName
+
+// LogFile is the server's own descriptor of the log of changes.
+func (l *Log) LogFile() *os.File { return l.file.log }
+
+// CloseFile closes a file that Close has left to the end of the program.
+func (l *Log) CloseFile() { _ = l.file.close() }

@@ -57,6 +57,8 @@ type file struct {
 	hurry atomic.Bool   // changes do not wait for other programs, nor for a disk that hangs
 	// followed says that the file has moved, and that its log has had nothing of ours since.
 	followed atomic.Bool
+	// unsynced is why the disk may lack a part of the log, or nil; see sync.
+	unsynced atomic.Value
 	// asking is full while somebody asks the disk for an answer.
 	asking chan struct{}
 }
@@ -143,7 +145,20 @@ func (f *file) prepare() error {
 
 // sync waits until all changes are on disk. SQLite would do so within a commit, with the file
 // locked, and then write to mapped memory; see awaitDisk.
-func (f *file) sync() error { return syncData(f.log) }
+//
+// A failure is final. Linux may forget what it could not write, and a checkpoint would then copy
+// zeros into the file. Only the next start checks the log again.
+func (f *file) sync() error {
+	if err := syncData(f.log); err != nil {
+		f.unsynced.Store(fmt.Errorf("%w: repair the disk, and start the server again", err))
+	}
+	return f.syncError()
+}
+
+func (f *file) syncError() error {
+	err, _ := f.unsynced.Load().(error)
+	return err
+}
 
 // check looks for damage in the messages: a server must not write to a damaged file.
 func (f *file) check() error {
@@ -222,7 +237,7 @@ func (f *file) try(do func(*sql.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	if err = f.checkLog(); err == nil { // first, because do would fail with a vague error
+	if err = cmp.Or(f.syncError(), f.checkLog()); err == nil { // first, because do would fail with a vague error
 		err = cmp.Or(do(tx), f.checkLog())
 	}
 	if err != nil {

@@ -60,6 +60,8 @@ func (l *Log) present() error {
 			err = errDamaged
 		case err == nil && w.name == l.lock.name+"-shm" && info.Size() == 0:
 			err = errEmptied
+		case err == nil:
+			err = l.file.syncError()
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)

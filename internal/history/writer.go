@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -306,7 +307,7 @@ func (l *Log) Close(ctx context.Context) {
 		_ = l.storeGap() // if this fails, the mark remains
 	}
 	l.markGap()
-	if err == nil { // else the next start does what is left
+	if err = cmp.Or(err, l.file.syncError()); err == nil { // else the next start does what is left
 		l.secureLog()
 		err = l.file.close()
 	}
