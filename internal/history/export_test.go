@@ -107,3 +107,6 @@ func (l *Log) LogFile() *os.File { return l.file.log }
 
 // CloseFile closes a file that Close has left to the end of the program.
 func (l *Log) CloseFile() { _ = l.file.close() }
+
+// LockFile is the server's own descriptor of the file.
+func (l *Log) LockFile() *os.File { return l.lock.file }

@@ -51,3 +51,18 @@ func breakFile(t *testing.T, f *os.File) (mend func()) {
 	must(t, unix.Dup3(broken, fd, 0))
 	return func() { must(t, unix.Dup3(working, fd, 0)) }
 }
+
+// A disk that fails for a moment has not overwritten the file.
+func TestFailedReadIsNoDamage(t *testing.T) {
+	file := stored(t, "one")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		synctest.Wait()
+		mend := breakFile(t, m.h.LockFile())
+		m.h.Disk()
+		mend()
+		if !m.say("two").Stored() {
+			t.Errorf("not stored: %v", m.h.Disk().Err)
+		}
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"sync"
@@ -131,7 +132,9 @@ func (l *Log) isDamaged() bool {
 		return c.damaged
 	}
 	var header [32]byte
-	_, err = file.ReadAt(header[:], 0)
+	if _, err = file.ReadAt(header[:], 0); err != nil && !errors.Is(err, io.EOF) {
+		return false // the disk fails, and SQLite reports that
+	}
 	page, pages := binary.BigEndian.Uint16(header[16:]), binary.BigEndian.Uint32(header[28:])
 	size, changes := info.Size(), binary.BigEndian.Uint32(header[24:])
 	isShort := size < c.size && (err != nil || size < int64(page)*int64(pages))
