@@ -160,6 +160,16 @@ func TestMissingNewlineIsNoBrokenDisconnect(t *testing.T) {
 	s.check(conform.Client, 0, "✓?✗", "Step 3 does not pass yet.", "without a line feed")
 }
 
+// The end of the whole program looks like the end of one connection, and the next check starts it again.
+func TestEndedServerIsNoClosedConnection(t *testing.T) {
+	t.Parallel()
+	for check, when := range map[string]string{"sum-game-over": `request == "game over"`, "sum-unfinished": `line == b"20+22"`} {
+		s := newStudent(t, "python")
+		s.solve(conform.SumServer, 1, "return  # without", "return "+when+` and __import__("os")._exit(0)  #`)
+		s.check(conform.SumServer, 0, check, "the whole program ended")
+	}
+}
+
 func TestStepsThatNoCheckSees(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")

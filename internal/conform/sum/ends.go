@@ -13,11 +13,12 @@ var endChecks = []*conform.Check{
 	{
 		ID: "sum-game-over", Rule: proto.S3, Points: 2, Phase: conform.Alone,
 		Title: "After game over, the server closes the connection without an answer",
-		Hint:  "The server says goodbye before it closes the connection, or leaves it open.",
+		Hint:  "The server says goodbye before it closes the connection, leaves it open, or ends the whole program.",
 		TestServer: func(t *conform.ServerT) {
 			p := t.Connect("alice")
 			p.Send("game over")
 			closes(t, p)
+			servesOthers(t)
 		},
 	},
 	{
@@ -103,6 +104,13 @@ func closes(t *conform.ServerT, p *conform.Peer) {
 	p.Ended()
 }
 
+// servesOthers tells the end of one connection from the end of the whole program, which sends EOF too.
+func servesOthers(t *conform.ServerT) {
+	t.Note("Only this connection may end. The server must serve the next client.")
+	t.Pause(conform.Silence) // a program may close the connection first
+	ask(t.Dial("bob"), "3+4", "7")
+}
+
 func unfinished(t *conform.ServerT) {
 	p := t.Connect("alice")
 	t.Note("EOF comes in the middle of a line.")
@@ -115,4 +123,5 @@ func unfinished(t *conform.ServerT) {
 		t.Remark("it answers 20+22 without a line end; parley does not, because the rest may have been lost: 20+221")
 	}
 	p.Ended()
+	servesOthers(t)
 }
