@@ -49,7 +49,6 @@ func fixed(scenario string) *run {
 	r.measured = o.total()
 	for i := range 3 {
 		c := newClient(r, i)
-		c.batch.tally = r.tallies[i]
 		r.clients = append(r.clients, c)
 	}
 	r.entered.Store(300)
