@@ -142,7 +142,7 @@ export class Wire {
 
   /** @param {string} frame */
   #receive(frame) {
-    const lines = frame.split("\n");
+    const lines = structuredClone(frame.split("\n")); // or a short message would keep its whole frame in memory
     if (lines.at(-1) === "") lines.pop();
     for (const line of lines) {
       this.#listener.trace("in", line);

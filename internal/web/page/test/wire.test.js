@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, mock, test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { Disconnected, Wire } from "../assets/wire.js";
 import { FakeSocket, stopTime } from "./fake.js";
 
@@ -108,4 +110,16 @@ test("a connection without any line after a request is lost", async () => {
   assert.equal(links.at(-1).state, "open");
   mock.timers.tick(1);
   await assert.rejects(request, Disconnected);
+});
+
+test("a short message does not keep the rest of its frame in memory", () => {
+  setFlagsFromString("--expose-gc");
+  const used = () => {
+    runInNewContext("gc")();
+    return process.memoryUsage().heapUsed;
+  };
+  const before = used();
+  for (let i = 0; i < 1000; i++) sockets[0].receive(`joke ${"x".repeat(15_000)}`, `privmsg eve hello for the ${i}th time`);
+  const each = (used() - before) / received.length;
+  assert.ok(each < 5000, `${each} bytes for each message`);
 });
