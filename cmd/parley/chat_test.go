@@ -39,6 +39,17 @@ func TestScriptKeepsItsName(t *testing.T) {
 	runs(t.Context(), t, "one\ntwo\nthree\n", exitFailed, "not all lines were sent", "chat", "ci@"+address, "--timeout", "2s")
 }
 
+func TestScriptEndsAtARefusedLogin(t *testing.T) {
+	t.Parallel()
+	address := misbehave(t, func(line string) string {
+		if strings.HasPrefix(line, "msg") {
+			t.Errorf("%q has left without a name", line)
+		}
+		return proto.CmdUnsupported
+	})
+	runs(t.Context(), t, "/login ci\none\n", exitFailed, "not all lines were sent", "chat", address)
+}
+
 // Rules: P-61
 func TestScriptDoesNotWaitForHours(t *testing.T) {
 	t.Parallel()

@@ -191,6 +191,9 @@ func (d *display) handle(event uplink.Event) {
 		}
 	case uplink.Answer:
 		d.unsent = d.unsent || e.Err != nil
+		if d.opts.Script && e.Err != nil && e.Request.Verb == proto.Login { // later lines would have another name
+			d.err = ErrUnsent
+		}
 	case client.Segment:
 		d.segment(e)
 	}
