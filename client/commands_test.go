@@ -232,3 +232,14 @@ func TestLongestLine(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestManyUsers gets an answer that is longer than any message.
+//
+// Rules: P-55
+func TestManyUsers(t *testing.T) {
+	const users = 40_000
+	c := dialogue(t, nil, "> users", "< users"+strings.Repeat(" "+strings.Repeat("x", proto.MaxName), users))
+	if names, err := c.Users(t.Context()); len(names) != users {
+		t.Errorf("got %d names: %v", len(names), err)
+	}
+}

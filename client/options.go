@@ -13,6 +13,7 @@ import (
 const (
 	DefaultMaxMessages = 1000
 	DefaultMaxBytes    = 16 << 20
+	DefaultMaxLine     = 4 * proto.MaxServerLine
 )
 
 // Options configure a client. The zero value is ready to use; numbers that are not
@@ -33,7 +34,8 @@ type Options struct {
 	Trace func(Segment)
 
 	// MaxLine is the maximum length of a line from the server, in bytes before its LF.
-	// A longer line ends the connection. Default [proto.MaxServerLine] (P-8).
+	// A longer line ends the connection. Default [DefaultMaxLine], which is enough for the
+	// answer to users among 120,000 members (P-55).
 	MaxLine int
 
 	// MaxMessages is the maximum number of unread messages. The oldest are dropped and
@@ -60,7 +62,7 @@ func (o *Options) orDefaults() Options {
 	if o != nil {
 		d = *o
 	}
-	orDefault(&d.MaxLine, proto.MaxServerLine)
+	orDefault(&d.MaxLine, DefaultMaxLine)
 	orDefault(&d.MaxMessages, DefaultMaxMessages)
 	orDefault(&d.MaxBytes, DefaultMaxBytes)
 	return d
