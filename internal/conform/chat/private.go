@@ -95,6 +95,13 @@ var private = []*conform.Check{
 		TestServer: privmsgAfterRename,
 	},
 	{
+		ID: "privmsg-after-failed-login", Rule: proto.P22, Also: []proto.Rule{proto.P52}, Step: conform.ExtraStep, Strict: true,
+		Title:      "A refused login neither gives nor takes the right to send private messages",
+		Hint:       "Mark a client as authorized only after all checks of its name, and never undo that.",
+		Needs:      []string{"failed-login-changes-nothing", "name-format", "privmsg-needs-login", "privmsg-unknown-recipient"},
+		TestServer: privmsgAfterFailedLogin,
+	},
+	{
 		ID: "privmsg-to-one-who-left", Rule: proto.P52, Also: []proto.Rule{proto.P11}, Phase: conform.Alone, Step: leavesFrom, Points: 1,
 		Title:      "A departed client is no longer a valid recipient",
 		Hint:       "Remove a client and its name from the collection when its read loop ends for any reason, in `finally`.",
@@ -183,6 +190,19 @@ func privmsgNeedsLogin(t *conform.ServerT) {
 		return ""
 	}))
 	hearsNothing(t, bob, deliversRefused)
+}
+
+func privmsgAfterFailedLogin(t *conform.ServerT) {
+	alice, bob, carol := t.Connect("alice"), member(t, "bob"), member(t, "carol")
+	for _, bad := range []string{carol.Name, "not a name"} {
+		for _, p := range []*conform.Peer{alice, bob} {
+			p.Send("login " + bad)
+			answer(t, p)
+			p.Send(privmsg(t.Name("nobody"), t.Text("may I?")))
+		}
+		alice.ExpectLine("msgerr unauthorized")
+		bob.ExpectLine(incorrectRecipient)
+	}
 }
 
 func privmsgUnknownRecipient(t *conform.ServerT) {

@@ -107,6 +107,9 @@ func (c *chat) recipient(name string) *member {
 }
 
 func (c *chat) login(m *member, name string) string {
+	if c.has("authorizes-first") {
+		m.authorized = true
+	}
 	switch {
 	case m.authorized && c.has("logs-in-once"):
 		return "loginerr already logged in"

@@ -45,6 +45,7 @@ var chatFlaws = []flaw{
 	{"takes-any-name", proto.P23, "name-format", "accepts names with any characters"},
 	{"repeats-the-name", proto.P22, "login", "answers a login with loginok and the name"},
 	{"second-login-keeps-the-name", proto.P22, "rename", "answers loginok to a second login, but does not change the name"},
+	{"authorizes-first", proto.P22, "privmsg-after-failed-login", "authorizes a client before it checks the name of its login"},
 	{"logs-in-once", proto.P22, "rename", "refuses a second login"},
 	{"names-stay-taken", proto.P11, "name-free-after-close", "never releases a name"},
 	{"ghost-after-reset", proto.P11, "users-gone-after-reset", "does not remove a client whose connection was reset"},
