@@ -75,6 +75,11 @@ export class Conversation {
     return this.messages.at(-1)?.at ?? 0;
   }
 
+  /** Has the user written in it? Strangers cannot bring that about. */
+  get ours() {
+    return this.messages.some((m) => m.mine);
+  }
+
   /** The oldest ID. */
   get oldest() {
     return this.messages.find((m) => m.id > 0)?.id ?? 0;
@@ -309,7 +314,7 @@ export class Chat {
     for (const c of this.conversations.values()) {
       if (c.name === room) continue;
       total += c.size;
-      const ours = c.name === this.current || c.messages.some((m) => m.mine);
+      const ours = c.name === this.current || c.ours;
       const size = Math.max(c.size, smallPrivate) / (ours ? 100 : 1);
       if (size > largest.size) largest = { c, size };
     }

@@ -78,7 +78,8 @@ export class Notifier {
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;
     setTimeout(() => this.#round(Math.min(growth * pause, longestPause)), pause);
-    const newest = unread.filter(([c]) => c.name).slice(-maxPerRound);
+    const strangers = unread.filter(([c]) => c.name && !c.ours);
+    const newest = [...strangers, ...unread.filter(([c]) => c.name && c.ours)].slice(-maxPerRound);
     for (const [c, m] of [...unread.filter(([c]) => !c.name), ...newest]) this.#show(c, m);
   }
 

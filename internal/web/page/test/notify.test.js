@@ -36,4 +36,10 @@ test("a mention takes no notification away from private messages", async () => {
     chat.onunread({ name: "bob", unread: 1 }, { from: "bob", text: "psst" });
   }
   assert.deepEqual(shown, ["bob"]);
+
+  // Strangers do not displace somebody to whom we have written.
+  chat.onunread({ name: "bob", unread: 1, ours: true }, { from: "bob", text: "psst" });
+  for (const from of ["x", "y", "z"]) chat.onunread({ name: from, unread: 1 }, { from, text: "psst" });
+  mock.timers.tick(60_000);
+  assert.deepEqual(shown, ["bob", "y", "z", "bob"]);
 });
