@@ -151,15 +151,19 @@ func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
 	}
 }
 
-// discarded is more than a usual buffer holds, and takes 0.3 s on a link of 2 Mbit/s.
+// discarded is more than a usual buffer holds. Over a network, it may not arrive within the second.
 const discarded = 72 << 10
 
 // DiscardsInput checks whether the server reads after its last line, and not only waits (P-15). Closing
 // a socket with unread input sends a reset. Otherwise only the next byte provokes one.
 func (p *Peer) DiscardsInput() (wrong string) {
 	p.Ended()
-	p.t.Note("EOF has arrived. Now %s sends %d KiB more, and waits until the server has closed the socket.", p.Who, discarded>>10)
-	p.TrySend(strings.Repeat("x", discarded) + "\n")
+	p.t.Note("EOF has arrived. Now %s sends one more line, and waits until the server has closed the socket.", p.Who)
+	length := 1
+	if p.IsLocal() {
+		length = discarded
+	}
+	p.TrySend(strings.Repeat("x", length) + "\n")
 	p.t.Pause(Lingering + Lingering/4)
 	if !p.TrySend("x\n") {
 		return "it reset the connection: it left input after EOF unread, or it closes with SO_LINGER 0"

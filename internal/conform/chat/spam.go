@@ -313,6 +313,9 @@ func refusedToTheEnd(t *conform.ServerT, p block) {
 
 // keepsTrying publishes ten messages from p in the last moments of the block. They must not count after it.
 func keepsTrying(t *conform.ServerT, p block) {
+	if p.isOver(t) { // the last message may have counted, and ten more would begin a block
+		return
+	}
 	t.Pause(afterBlock(t) - 800*time.Millisecond - time.Since(p.known))
 	t.Note("Alice sends ten more messages. If the server refuses them, they do not count.")
 	p.SendTogether(slices.Repeat([]string{"msg " + t.Text("now?")}, rate)...)

@@ -166,6 +166,12 @@ func (c *Conn) IsEnded() bool {
 	return c.end != nil
 }
 
+// IsLocal reports whether the connection goes over loopback.
+func (c *Conn) IsLocal() bool {
+	other, ok := c.conn.RemoteAddr().(*net.TCPAddr)
+	return ok && other.IP.IsLoopback()
+}
+
 // HalfClose closes the sending side.
 func (c *Conn) HalfClose() {
 	c.log.Add(c.Who, EndSent, "")
