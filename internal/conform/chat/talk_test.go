@@ -175,3 +175,25 @@ func runAlone(t *testing.T, id string, opts conform.Options) *conform.Result {
 	t.Fatalf("unknown check %s", id)
 	return nil
 }
+
+// lateConn holds back the first message that asks for the rest of a block, until the block is over.
+type lateConn struct{ net.Conn }
+
+func (c lateConn) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), "77 % of the block") {
+		<-time.After(block / 4)
+	}
+	return c.Conn.Write(p)
+}
+
+// A message that arrives after the block counts, so ten more would begin another block.
+func TestBlockEndsDuringADelay(t *testing.T) {
+	opts := conform.Options{Address: parley(t, block), SpamBlock: block, Dialect: conform.DialectParley, Once: true}
+	opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		return lateConn{conn}, err
+	}
+	if r := runAlone(t, "spam-block-not-prolonged", opts); r.Status == conform.Failed {
+		t.Error(r.Message)
+	}
+}
