@@ -19,7 +19,7 @@ import (
 type Options struct {
 	Side    proto.Side // the side to play
 	Connect func(ctx context.Context) (net.Conn, error)
-	Speed   float64       // 1 is that of the recording; 0 is without pauses
+	Speed   float64       // 1 is that of the recording; 0 only shortens long pauses
 	Timeout time.Duration // to wait for a line, or to send a segment
 	Ignore  bool          // plays to the end, whatever the other side sends
 }
@@ -106,15 +106,22 @@ func (p *player) close() {
 	}
 }
 
+// longPause is enough for a server to free a name (P-11), and to forget earlier messages (P-60).
+const longPause = 1100 * time.Millisecond
+
 // pause waits as long as the recording did between two events.
 func (p *player) pause(ctx context.Context, last, next time.Time) error {
-	if p.opts.Speed == 0 || last.IsZero() {
+	if last.IsZero() {
 		return ctx.Err()
+	}
+	wait := min(next.Sub(last), longPause)
+	if p.opts.Speed != 0 {
+		wait = time.Duration(float64(next.Sub(last)) / p.opts.Speed)
 	}
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(time.Duration(float64(next.Sub(last)) / p.opts.Speed)):
+	case <-time.After(wait):
 		return nil
 	}
 }

@@ -252,3 +252,16 @@ func TestWaitsAfterIgnoredDifference(t *testing.T) {
 		}
 	})
 }
+
+// A correct server needs some of the recorded pauses: these messages are no spam (P-60).
+func TestKeepsShortPauses(t *testing.T) {
+	file, connect := capture(t)
+	ann := connect(0)
+	for _, ms := range []int{1, 3_600_000} {
+		ann.Send(at(ms), proto.Client, bytes.Repeat([]byte("msg hi\n"), 10))
+		ann.Send(at(ms+1), proto.Server, bytes.Repeat([]byte("msgok 0\n"), 10))
+	}
+	if different := play(t, file.Bytes(), replay.Options{Connect: dial(start(t))}); different != nil {
+		t.Error(different)
+	}
+}
