@@ -170,6 +170,15 @@ func TestEndedServerIsNoClosedConnection(t *testing.T) {
 	}
 }
 
+// A loop that waits in accept takes one more client before it looks at its flag.
+func TestStoppedLoopIsNoClosedConnection(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.SumServer, 1, "return  # without", `return request == "game over" and sys.argv.clear()  #`,
+		"while True:", "while sys.argv:", "daemon=True", "daemon=False")
+	s.check(conform.SumServer, 0, "sum-game-over")
+}
+
 func TestStepsThatNoCheckSees(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")

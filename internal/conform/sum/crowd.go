@@ -45,7 +45,7 @@ var crowdChecks = []*conform.Check{
 			p.SendParts("12+")
 			p.Reset()
 			ask(other, "3+4", "7")
-			ask(t.Dial("carol"), "5+6", "11")
+			servesOthers(t)
 		},
 	},
 	{

@@ -106,9 +106,14 @@ func closes(t *conform.ServerT, p *conform.Peer) {
 
 // servesOthers tells the end of one connection from the end of the whole program, which sends EOF too.
 func servesOthers(t *conform.ServerT) {
-	t.Note("Only this connection may end. The server must serve the next client.")
+	t.Note("Only this connection may end. The server must serve the next clients.")
 	t.Pause(conform.Silence) // a program may close the connection first
-	ask(t.Dial("bob"), "3+4", "7")
+	// A loop that waits in accept takes one more client before it ends.
+	for _, who := range []string{"bob", "carol"} {
+		p := t.Dial(who)
+		ask(p, "3+4", "7")
+		p.Leave()
+	}
 }
 
 func unfinished(t *conform.ServerT) {
