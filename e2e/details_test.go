@@ -138,12 +138,12 @@ func TestComposing(t *testing.T) {
 	c.expect("msg Anonymous2 tina: hi")
 }
 
-// window defines a function that puts the window in front, behind another one, or away.
-// Many systems report a window behind another one as visible.
+// window defines a function that puts the window in front, behind another one, away, or behind a
+// screen lock. Many systems report a window behind another one as visible, and a locked one as focused.
 const window = `window.put = (where) => {
-	document.hasFocus = () => where === "in front";
-	Object.defineProperty(document, "hidden", { value: where === "away", configurable: true });
-	window.dispatchEvent(new Event(where === "in front" ? "focus" : "blur"));
+	document.hasFocus = () => where === "in front" || where === "locked";
+	Object.defineProperty(document, "hidden", { value: where === "away" || where === "locked", configurable: true });
+	window.dispatchEvent(new Event(document.hasFocus() ? "focus" : "blur"));
 	document.dispatchEvent(new Event("visibilitychange"));
 };`
 
@@ -202,7 +202,7 @@ func TestNotifications(t *testing.T) {
 	unread = 0
 	tb.click("#notify")
 	tb.wait(`asked === 1 && document.querySelector("#notify").ariaPressed === "true"`)
-	publish("away", "msg nothing about you", "msg hello alice!")
+	publish("locked", "msg nothing about you", "msg hello alice!")
 	publish("behind", "msg malice", "privmsg alice <b>psst</b>", "privmsg alice \u202egnp.exe\u2066", "msg alice?")
 	// A notification replaces only an older one of the same conversation.
 	tb.wait(`[...shown.values()].join("\n") === "alice?\n?gnp.exe"`)

@@ -1,7 +1,7 @@
 // The page: creates all parts, and draws changes at most once per frame.
 import { Chat, room } from "./chat.js";
 import { ComposeView } from "./compose.js";
-import { byId, write } from "./dom.js";
+import { byId, inFront, write } from "./dom.js";
 import { ConversationsView, PeopleView } from "./lists.js";
 import { LogView } from "./log.js";
 import { LoginView } from "./login.js";
@@ -189,7 +189,7 @@ viewport?.addEventListener("resize", () => {
   if (viewport.scale < 1.01) window.scrollTo(0, 0);
 });
 
-chat.setSeen(document.hasFocus()); // a tab that opens in the background gets no frames
+chat.setSeen(inFront()); // a tab that opens in the background gets no frames
 showWire(local.get("wire") === "yes");
 session.connect();
 focusText();

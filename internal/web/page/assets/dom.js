@@ -14,6 +14,9 @@ export function byId(id, type = /** @type {any} */ (HTMLElement)) {
   return found;
 }
 
+/** May the user look at the page? A covered window can count as visible, and one behind a screen lock as focused. */
+export const inFront = () => document.hasFocus() && !document.hidden;
+
 /**
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag

@@ -1,6 +1,6 @@
 // The log of the current conversation. Each message is one element, whose classes depend
 // on the message and on the one before it. While the user reads, the position stays.
-import { arrange, button, byId, el, face, write } from "./dom.js";
+import { arrange, button, byId, el, face, inFront, write } from "./dom.js";
 import { isAnonymous } from "./protocol.js";
 import { Scroll } from "./scroll.js";
 import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, shareOf, unfolded, visibleOf } from "./text.js";
@@ -78,13 +78,10 @@ export class LogView {
     for (const event of ["focus", "blur"]) window.addEventListener(event, () => this.#updateSeen());
   }
 
-  /**
-   * Tells the chat whether the user sees the end of the log, or reads older messages.
-   * Many systems report a covered window as visible, so only the focus counts.
-   */
+  /** Tells the chat whether the user sees the end of the log, or reads older messages. */
   #updateSeen() {
     const following = this.#scroll.following && !this.#scroll.held;
-    this.#chat.setSeen(following && document.hasFocus() && this.#box.clientHeight > 0, !following);
+    this.#chat.setSeen(following && inFront() && this.#box.clientHeight > 0, !following);
   }
 
   /** Moves the focus away from a button that disappears. */
@@ -205,7 +202,7 @@ export class LogView {
     if (focused && !this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true });
     this.#restorePosition();
     // A log in sight stops only for many missed messages. Without the focus it may be on a projector, where nobody clicks.
-    this.#follow(switched || !this.#inSight || (many && document.hasFocus()) ? firstNew : undefined);
+    this.#follow(switched || !this.#inSight || (many && inFront()) ? firstNew : undefined);
     // A page that returns from the background may have to connect before it has the missed messages.
     this.#inSight = (c.complete || c.messages.length > 0) && (this.#inSight || this.#session.ready);
     this.#drawEmpty(c);

@@ -1,5 +1,5 @@
 // Notifications of private messages, and of messages that contain our name.
-import { byId } from "./dom.js";
+import { byId, inFront } from "./dom.js";
 import { local } from "./store.js";
 import { mentions, ordered } from "./text.js";
 
@@ -45,7 +45,7 @@ export class Notifier {
     chat.onunread = (c, m) => {
       // After a lost connection, the server may still reserve our name for the old one.
       const forUs = c.name || mentions(m.text, chat.me.name) || mentions(m.text, session.wanted);
-      if (!this.#on || document.hasFocus() || !forUs) return;
+      if (!this.#on || inFront() || !forUs) return;
       this.#waiting.delete(c);
       this.#waiting.set(c, m);
       if (!this.#pausing) this.#round(firstPause);
@@ -73,7 +73,7 @@ export class Notifier {
 
   /** @param {number} pause */
   #round(pause) {
-    const unread = document.hasFocus() ? [] : [...this.#waiting].filter(([c]) => c.unread > 0);
+    const unread = inFront() ? [] : [...this.#waiting].filter(([c]) => c.unread > 0);
     this.#waiting.clear();
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;
