@@ -125,6 +125,7 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 
 // suspend also turns mode 2027 on again afterwards, which bubbletea omits.
 func (m *model) suspend(s suspension) tea.Cmd {
+	m.away = true // the messages of that time come at once, and most are never shown
 	again := tea.RawMsg{Msg: chat.If(m.Method == ansi.GraphemeWidth, ansi.SetModeUnicodeCore)}
 	return tea.Exec(s, func(error) tea.Msg { return again })
 }

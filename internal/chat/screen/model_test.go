@@ -215,6 +215,14 @@ func TestTitleAndMouseAreOptional(t *testing.T) {
 	m.shows(t, "@bob ›")
 }
 
+func TestMessagesOfASuspensionAreNew(t *testing.T) {
+	m := online(80, 12)
+	m.keys("^z")
+	m.hearLines(0, 40)
+	m.keys("^t")
+	m.shows(t, "new ─\n.*line 0 ")
+}
+
 func TestCopy(t *testing.T) {
 	long := strings.Repeat("word ", 30) + "end"
 	for keys, want := range map[string]string{
