@@ -385,6 +385,15 @@ func TestKeysShareAFrame(t *testing.T) {
 	}
 }
 
+func TestEndInSightFollows(t *testing.T) {
+	m := online(80, 12)
+	m.hearLines(0, 40)
+	m.keys("<pgup>")
+	m.Update(tea.WindowSizeMsg{Width: 80, Height: 24})
+	m.hearLines(40, 60)
+	m.shows(t, "line 59 ")
+}
+
 func TestScrollingDoesNotDrawMessagesAgain(t *testing.T) {
 	m := online(80, 24)
 	m.hearLines(0, 100)
