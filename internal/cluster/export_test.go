@@ -97,6 +97,16 @@ func (r *Room) Inject(data []byte) {
 	}
 }
 
+// Write puts something into the log of names.
+func (r *Room) Write(e Entry) {
+	if _, err := r.current().append(Names, e); err != nil {
+		panic(err)
+	}
+}
+
+// Self is the node's identity.
+func (r *Room) Self() Identity { return r.self }
+
 // Patterns returns the patterns with which nodes follow the log of names.
 func (r *Room) Patterns() (all []string) {
 	for c := range r.remote().streams[Names].ListConsumers(context.Background()).Info() {

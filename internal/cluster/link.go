@@ -169,18 +169,30 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 			if err != nil {
 				return
 			}
-			var p pace
-			for e := range entries {
-				newest, backlog := l.applyAll(e, entries, apply)
-				from = newest.Sequence + 1
-				if d := p.pause(time.Now(), newest, len(entries), backlog); d > 0 && !l.pause(d) {
-					for range entries { // the next link delivers them, at its pace
-					}
-					return
-				}
+			from = max(from, l.applyAtPace(entries, apply))
+			if l.ctx.Err() != nil {
+				return
+			}
+			if log == Names { // NATS may have crashed
+				l.running.Go(l.releaseRevived)
 			}
 		}
 	})
+}
+
+// applyAtPace applies entries until they or the link end. It returns the next sequence, or 0 if
+// there was no entry.
+func (l *link) applyAtPace(entries <-chan Entry, apply func(Entry) int) (next uint64) {
+	var p pace
+	for e := range entries {
+		newest, backlog := l.applyAll(e, entries, apply)
+		next = newest.Sequence + 1
+		if d := p.pause(time.Now(), newest, len(entries), backlog); d > 0 && !l.pause(d) {
+			for range entries { // the next link delivers them, at its pace
+			}
+		}
+	}
+	return next
 }
 
 // atOnce is how many bytes of a log are applied before members can get them. More would wait

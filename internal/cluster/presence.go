@@ -17,11 +17,17 @@ const leaseGrace = 2 * time.Second
 // which order. The loop owns it.
 type presence struct {
 	self   identity
-	leases map[identity]uint64                // of living nodes: the sequence of the newest entry about each
+	leases map[identity]renewal               // of living nodes
 	conns  map[identity]map[uint64][]*holding // the names of each connection; the last one counts
 	names  map[string]*holding
 	order  []*holding // the name that counts for each connection, sorted by byPlace
 	users  []byte     // the answer to users; nil when out of date
+}
+
+// renewal is the newest entry about a lease.
+type renewal struct {
+	sequence uint64
+	stored   time.Time // by the clock of NATS
 }
 
 // holding is a name and the connection that has it.
@@ -34,7 +40,7 @@ type holding struct {
 func newPresence(self identity) *presence {
 	return &presence{
 		self:   self,
-		leases: map[identity]uint64{self: 0}, // we are alive whatever happens to our lease
+		leases: map[identity]renewal{self: {}}, // we are alive whatever happens to our lease
 		conns:  make(map[identity]map[uint64][]*holding),
 		names:  make(map[string]*holding),
 	}
@@ -51,7 +57,7 @@ func (p *presence) apply(e Entry) (had, has *holding) {
 	id, isLease := leaseOf(e.Key)
 	switch {
 	case isLease && (p.alive(id) || !e.Deleted):
-		p.leases[id], p.users = e.Sequence, nil
+		p.leases[id], p.users = renewal{e.Sequence, e.Time}, nil
 	case proto.ValidName([]byte(e.Key)):
 		return p.name(e)
 	}
@@ -60,7 +66,7 @@ func (p *presence) apply(e Entry) (had, has *holding) {
 
 // bury frees the names of a node, unless there is a newer entry about its lease.
 func (p *presence) bury(id identity, lease uint64) {
-	if p.leases[id] == lease && id != p.self {
+	if p.leases[id].sequence == lease && id != p.self {
 		delete(p.leases, id)
 		p.users = nil
 	}

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"parley/proto"
+)
+
+// NATS does not store that an entry has replaced another. So after a crash, it can revive the
+// older one if the tombstone has expired. A revived lease may never expire.
+
+// endOldLeases ends the leases that NATS should have deleted long before a time of its own clock.
+func (l *link) endOldLeases(now time.Time) {
+	for id, lease := range l.presence.leases {
+		if id != l.room.self && now.Sub(lease.stored) > l.room.opts.Lease+tombstone/2 {
+			l.presence.bury(id, lease.sequence) // perhaps only one NATS server has it, and the release fails
+			l.running.Go(func() { l.release(id.lease(), lease.sequence) })
+			l.clear()
+		}
+	}
+}
+
+// releaseRevived deletes the names that NATS has, although this node has seen their end. Otherwise
+// the next node that joins would believe them. The loop does not call it.
+func (l *link) releaseRevived() {
+	ctx, cancel := context.WithCancel(l.ctx)
+	defer cancel()
+	applied := l.applied.now()
+	entries, err := ask(ctx, l, func(context.Context) (<-chan Entry, error) { return l.nats.Follow(ctx, Names, 0) })
+	if err != nil {
+		return
+	}
+	var revived []Entry
+	for e := range entries {
+		if e.Sequence >= applied {
+			cancel()
+		}
+		if e.Sequence <= applied && !e.Deleted && proto.ValidName(e.Key) {
+			l.room.opts.Do(func() {
+				if l.presence.names[e.Key] == nil {
+					revived = append(revived, e)
+				}
+			})
+		}
+	}
+	for _, e := range revived {
+		l.release(e.Key, e.Sequence) // fails if it was only deleted a moment ago
+	}
+}

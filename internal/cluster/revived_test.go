@@ -1,0 +1,86 @@
+package cluster_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"parley/internal/cluster"
+)
+
+// edited is NATS whose entries pass through edit, which may drop them.
+type edited struct {
+	cluster.NATS
+	edit func(*cluster.Entry) (keep bool)
+}
+
+func (n edited) Follow(ctx context.Context, from cluster.Log, sequence uint64) (<-chan cluster.Entry, error) {
+	all, err := n.NATS.Follow(ctx, from, sequence)
+	if err != nil {
+		return nil, err
+	}
+	left := make(chan cluster.Entry)
+	go func() {
+		defer close(left)
+		for e := range all {
+			if n.edit(&e) {
+				left <- e
+			}
+		}
+	}()
+	return left, nil
+}
+
+func editing(url string, edit func(*cluster.Entry) bool) cluster.Options {
+	opts := cluster.Options{URLs: url, Name: "test", Node: "one", Replicas: 1, Lease: 2 * time.Second, Grace: time.Minute}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return edited{conn, edit}, err
+	}
+	return opts
+}
+
+// After a crash, NATS may have the lease of a node that died long ago, and never deletes it.
+//
+// Rules: P-11, P-55
+func TestRevivedLease(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, editing(nats.ClientURL(), func(e *cluster.Entry) bool {
+		if e.Key == there.Lease() {
+			e.Time = e.Time.Add(-time.Hour)
+		}
+		return true
+	}))
+	one.Write(cluster.Entry{Key: there.Lease()})
+	one.Write(cluster.Entry{Key: "ghost", Value: cluster.HolderOf(there, 1, 0).Encode()})
+	eventually(t, "the ghost is gone", func() bool { return usersOf(one) == "users\n" })
+	two := open(t, nats, cluster.Options{Node: "two"})
+	eventually(t, "the lease is gone", func() bool { return two.LeaseLeft(there.Node) == "PURGE 1m0s" })
+}
+
+// After a crash, NATS may have a name whose deletion this node has seen. Later nodes would believe it.
+//
+// Rules: P-11, P-55
+func TestRevivedName(t *testing.T) {
+	dir := t.TempDir()
+	nats := startNATS(t, dir, 0)
+	hidden := make(chan struct{}, 1)
+	one := open(t, nats, editing(nats.ClientURL(), func(e *cluster.Entry) bool {
+		if e.Key == "ghost" && len(hidden) == 0 {
+			hidden <- struct{}{}
+			return false
+		}
+		return true
+	}))
+	defer one.Close() // before the second NATS stops
+	if err := join(t, one).login("amy"); err != nil {
+		t.Fatal(err)
+	}
+	one.Write(cluster.Entry{Key: "ghost", Value: cluster.HolderOf(one.Self(), 7, 0).Encode()})
+	usersOf(one)
+	port := portOf(nats)
+	nats.Shutdown()
+	nats.WaitForShutdown()
+	two := open(t, startNATS(t, dir, port), cluster.Options{Node: "two"})
+	eventually(t, "the ghost is gone", func() bool { return usersOf(two) == "users amy\n" })
+}
