@@ -104,6 +104,12 @@ func (r *Room) Write(e Entry) {
 	}
 }
 
+// Stores reports whether the log of names has a value for a key.
+func (r *Room) Stores(key string) bool {
+	e, err := r.current().newest(Names, key)
+	return err != nil || len(e.Value) > 0
+}
+
 // Self is the node's identity.
 func (r *Room) Self() Identity { return r.self }
 

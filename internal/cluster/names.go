@@ -389,7 +389,10 @@ func (l *link) clear() {
 	}
 	l.running.Go(func() {
 		for _, h := range orphans {
-			l.release(h.name, h.sequence)
+			var back bool
+			if l.room.opts.Do(func() { back = l.presence.alive(h.identity) }); !back {
+				l.release(h.name, h.sequence)
+			}
 		}
 	})
 }

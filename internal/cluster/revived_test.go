@@ -84,3 +84,36 @@ func TestRevivedName(t *testing.T) {
 	two := open(t, startNATS(t, dir, port), cluster.Options{Node: "two"})
 	eventually(t, "the ghost is gone", func() bool { return usersOf(two) == "users amy\n" })
 }
+
+// returning is NATS in which the node there comes back just before its first name is deleted.
+type returning struct{ cluster.NATS }
+
+func (n returning) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
+	if e.Key == "first" && e.Deleted {
+		if _, err := n.NATS.Append(ctx, to, cluster.Entry{Key: there.Lease()}); err != nil {
+			return 0, err
+		}
+	}
+	return n.NATS.Append(ctx, to, e)
+}
+
+// Deleting thousands of names takes long. If their node comes back meanwhile, it keeps the rest.
+//
+// Rules: P-55
+func TestNodeComesBackInTime(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Node: "one", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return returning{conn}, err
+	}
+	one, dead := open(t, nats, opts), cluster.Identity{Node: "zombie", Start: "1"}
+	one.Write(cluster.Entry{Key: "first", Value: cluster.HolderOf(there, 1, 0).Encode()})
+	one.Write(cluster.Entry{Key: "second", Value: cluster.HolderOf(there, 2, 0).Encode()})
+	one.Write(cluster.Entry{Key: "last", Value: cluster.HolderOf(dead, 1, 0).Encode()})
+	one.Write(cluster.Entry{Key: there.Lease(), Deleted: true})
+	eventually(t, "the last name is deleted", func() bool { return !one.Stores("last") })
+	if users := usersOf(one); users != "users second\n" {
+		t.Errorf("got %q", users)
+	}
+}
