@@ -48,6 +48,7 @@ export class Notifier {
       if (!this.#on || inFront() || !forUs) return;
       this.#waiting.delete(c);
       this.#waiting.set(c, m);
+      this.#limitWaiting();
       if (!this.#pausing) this.#round(firstPause);
     };
     this.#draw();
@@ -71,6 +72,12 @@ export class Notifier {
       : "Notify me of private messages and of my name";
   }
 
+  /** Drops the oldest private conversation, a stranger's first. Until the next round, a flood would fill the memory. */
+  #limitWaiting() {
+    const all = [...this.#waiting.keys()].filter((c) => c.name);
+    if (all.length > maxPerRound) this.#waiting.delete(all.find((c) => !c.ours) ?? all[0]);
+  }
+
   /** @param {number} pause */
   #round(pause) {
     const unread = inFront() ? [] : [...this.#waiting].filter(([c]) => c.unread > 0);
@@ -78,9 +85,7 @@ export class Notifier {
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;
     setTimeout(() => this.#round(Math.min(growth * pause, longestPause)), pause);
-    const strangers = unread.filter(([c]) => c.name && !c.ours);
-    const newest = [...strangers, ...unread.filter(([c]) => c.name && c.ours)].slice(-maxPerRound);
-    for (const [c, m] of [...unread.filter(([c]) => !c.name), ...newest]) this.#show(c, m);
+    for (const [c, m] of [...unread.filter(([c]) => !c.name), ...unread.filter(([c]) => c.name)]) this.#show(c, m);
   }
 
   /**

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { stopTime } from "./fake.js";
 
 test("a mention takes no notification away from private messages", async () => {
@@ -41,5 +43,16 @@ test("a mention takes no notification away from private messages", async () => {
   chat.onunread({ name: "bob", unread: 1, ours: true }, { from: "bob", text: "psst" });
   for (const from of ["x", "y", "z"]) chat.onunread({ name: from, unread: 1 }, { from, text: "psst" });
   mock.timers.tick(60_000);
-  assert.deepEqual(shown, ["bob", "y", "z", "bob"]);
+  assert.deepEqual(shown, ["bob", "bob", "y", "z"]);
+
+  // A pause keeps no message in memory that the next round will not show.
+  const flood = Array.from({ length: 5 }, (_, i) => {
+    const m = { from: `eve${i}`, text: "psst" };
+    chat.onunread({ name: m.from, unread: 1 }, m);
+    return new WeakRef(m);
+  });
+  await new Promise(setImmediate); // a new WeakRef holds its target until then
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc")();
+  assert.equal(flood.filter((m) => m.deref()).length, 3);
 });
