@@ -233,7 +233,7 @@ func (l *Log) Disk() Disk {
 // Page is [History.Page] without messages that an operator has erased from the file.
 func (l *Log) Page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error) {
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
-		if err := l.forgetErased(ctx); err != nil && !errors.Is(err, ErrUnreachable) {
+		if err := l.forgetErased(ctx); err != nil {
 			return dst, err
 		}
 		return l.page(ctx, dst, p, newest)

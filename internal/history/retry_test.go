@@ -2,14 +2,12 @@ package history_test
 
 import (
 	"log/slog"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"parley/internal/history"
-	"parley/proto"
 )
 
 // When a file that could not be written works again, the server notices it although nobody
@@ -77,28 +75,4 @@ func TestClosedFileIsNotDeleted(t *testing.T) {
 	if err := h.Disk().Err; err != nil {
 		t.Error(err)
 	}
-}
-
-// Without its file, a server still has the newest messages. It does not claim that they are all.
-//
-// Rules: X-6
-func TestMemoryOutlivesTheFile(t *testing.T) {
-	file := newFile(t)
-	synctest.Test(t, func(t *testing.T) {
-		m := open(t, history.Options{File: file})
-		m.say("one", "two").Stored()
-		synctest.Wait()
-		if err := os.Remove(file); err != nil {
-			t.Skip("this system does not delete open files:", err)
-		}
-		m.h.CloseReaders() // as a cancelled query does
-		newest := proto.Page{N: 100}
-		if _, lines := m.page(newest); lines != m.want(newest) {
-			t.Errorf("got %q, want %q", lines, m.want(newest))
-		}
-		older := proto.Page{Range: proto.Before, ID: m.all[0].id, N: 100}
-		if block, err := m.h.Page(t.Context(), nil, older, m.h.Newest()); err == nil {
-			t.Errorf("got %q for older messages, want an error", block)
-		}
-	})
 }

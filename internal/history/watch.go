@@ -99,7 +99,7 @@ type guarded struct {
 // Connect is for [driver.Connector].
 func (g guarded) Connect(ctx context.Context) (driver.Conn, error) {
 	if err := g.present(); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
+		return nil, err
 	}
 	return g.Connector.Connect(ctx)
 }
