@@ -261,7 +261,9 @@ func (l *link) noteLease(stored time.Time) {
 	if !l.renewed.IsZero() && stored.Sub(l.renewed) > l.room.opts.Lease+tombstone/2 {
 		l.fail(errors.New("the node has stood still"))
 	}
-	l.endOldLeases(l.renewed) // not stored: after an outage, the others need a moment to come back
+	if stored.After(l.renewed) { // else the clock has stepped back, and new leases look old
+		l.endOldLeases(l.renewed) // not stored: after an outage, the others need a moment to come back
+	}
 	l.renewed = stored
 }
 

@@ -10,7 +10,7 @@ import (
 // NATS does not store that an entry has replaced another. So after a crash, it can revive the
 // older one if the tombstone has expired. A revived lease may never expire.
 
-// endOldLeases ends the leases that NATS should have deleted long before a time of its own clock.
+// endOldLeases ends the leases that should have expired long ago. now is by the clock of NATS.
 func (l *link) endOldLeases(now time.Time) {
 	for id, lease := range l.presence.leases {
 		if id != l.room.self && now.Sub(lease.stored) > l.room.opts.Lease+tombstone/2 {

@@ -2,6 +2,8 @@ package cluster_test
 
 import (
 	"context"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,6 +116,30 @@ func TestNodeComesBackInTime(t *testing.T) {
 	one.Write(cluster.Entry{Key: there.Lease(), Deleted: true})
 	eventually(t, "the last name is deleted", func() bool { return !one.Stores("last") })
 	if users := usersOf(one); users != "users second\n" {
+		t.Errorf("got %q", users)
+	}
+}
+
+// The clock of NATS may step back, or its next leader may have another one.
+//
+// Rules: P-22, P-55
+func TestClockOfNATSStepsBack(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	var stepped bool
+	var renewals atomic.Int32
+	one := open(t, nats, editing(nats.ClientURL(), func(e *cluster.Entry) bool {
+		if stepped = stepped || e.Key == there.Lease(); stepped {
+			e.Time = e.Time.Add(-time.Minute)
+			if strings.HasPrefix(e.Key, strings.TrimSuffix(cluster.Identity{Node: "one"}.Lease(), ".")) {
+				renewals.Add(1)
+			}
+		}
+		return true
+	}))
+	one.Write(cluster.Entry{Key: there.Lease()})
+	one.Write(cluster.Entry{Key: "amy", Value: cluster.HolderOf(there, 1, 0).Encode()})
+	eventually(t, "the node renews its lease", func() bool { return renewals.Load() > 1 })
+	if users := usersOf(one); users != "users amy\n" {
 		t.Errorf("got %q", users)
 	}
 }
