@@ -391,6 +391,9 @@ func (l *link) clear() {
 	}
 	l.running.Go(func() {
 		for _, h := range orphans {
+			if l.ctx.Err() != nil {
+				return // the next link waits for this
+			}
 			var back bool
 			if l.room.opts.Do(func() { back = l.presence.alive(h.identity) }); !back {
 				l.release(h.name, h.sequence)
