@@ -120,7 +120,7 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	}
 	before := m.layout
 	if m.arrange(); m.layout != before && m.chatWidth > 0 && m.mode != copying {
-		m.tab().scroll(0) // more room may have brought the end into sight
+		m.tab().jump(m.tab().start()) // more room may have brought the end into sight
 	}
 	m.markRead()
 	return m, cmd

@@ -441,3 +441,14 @@ func TestPrivateTextStaysPrivate(t *testing.T) {
 		}
 	}
 }
+
+// A row of a long message may not exist in a wider window.
+func TestWiderWindowSkipsNothing(t *testing.T) {
+	m := online(40, 12)
+	m.hear("msg", "bob", strings.Repeat("word ", 300)+"end")
+	m.hearLines(0, 60)
+	m.keys(strings.Repeat("<pgup>", 30) + strings.Repeat("<pgdown>", 6))
+	m.shows(t, "word word")
+	m.Update(tea.WindowSizeMsg{Width: 200, Height: 12})
+	m.shows(t, "line 0 ")
+}
