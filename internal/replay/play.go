@@ -111,7 +111,7 @@ const longPause = 1100 * time.Millisecond
 
 // pause waits as long as the recording did between two events.
 func (p *player) pause(ctx context.Context, last, next time.Time) error {
-	if last.IsZero() {
+	if last.IsZero() || p.opts.Speed == 0 && p.opts.Side == proto.Server { // a client makes its pauses itself
 		return ctx.Err()
 	}
 	wait := min(next.Sub(last), longPause)

@@ -265,3 +265,23 @@ func TestKeepsShortPauses(t *testing.T) {
 		t.Error(different)
 	}
 }
+
+// The time between two answers was the client's. It must not delay the second one.
+func TestServerAnswersAtOnce(t *testing.T) {
+	file, connect := capture(t)
+	ann := connect(0)
+	ann.Send(at(3000), proto.Client, []byte("sync\n"))
+	ann.Send(at(3001), proto.Server, []byte("modeok\n"))
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		go func() {
+			_, _ = io.WriteString(theirs, "sync\n")
+			_, _ = io.Copy(io.Discard, theirs)
+		}()
+		began := time.Now()
+		play(t, file.Bytes(), replay.Options{Side: proto.Server, Connect: func(context.Context) (net.Conn, error) { return ours, nil }})
+		if took := time.Since(began); took >= time.Second {
+			t.Errorf("it ended after %v", took)
+		}
+	})
+}
