@@ -275,3 +275,26 @@ func TestLimitNamesABlockedPort(t *testing.T) {
 		})
 	}
 }
+
+// The repeat on a fresh program must not hide that the old one has ended.
+func TestEndBeforeARepeat(t *testing.T) {
+	var clients atomic.Int32
+	program := newFake(t, func(conn net.Conn) bool {
+		if clients.Add(1) == 2 {
+			return true
+		}
+		_, _ = io.WriteString(conn, "supported\n")
+		_, _ = io.Copy(io.Discard, conn)
+		return false
+	})
+	var checks []*conform.Check
+	for _, id := range []string{"one", "two"} {
+		c := check(id, func(t *conform.ServerT) { t.Connect("alice") })
+		c.Phase = conform.Alone
+		checks = append(checks, c)
+	}
+	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, checks...)
+	if report.Count(conform.Passed) != 2 || !strings.Contains(report.Died, "exit status 0") {
+		t.Errorf("%d checks have passed; died: %q", report.Count(conform.Passed), report.Died)
+	}
+}
