@@ -120,7 +120,7 @@ func (l *link) begin() (err error) {
 	if l.nats, err = r.opts.Dial(l.ctx, max(time.Now().UnixMicro(), r.history.Newest()+1)); err != nil {
 		return err
 	}
-	if l.measure() != nil || l.attend() != nil {
+	if l.measure() != nil || l.attend() != nil || l.rehearse() != nil {
 		return context.Cause(l.ctx)
 	}
 	late.Stop()

@@ -54,8 +54,20 @@ func (l *link) publish(own *pendingBlock) {
 	r.publishing += len(wire)
 	l.running.Go(func() {
 		_, err := l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
-		own.stored.Store(err == nil)
+		if own.stored.Store(err == nil); err != nil {
+			r.refused.Store(true)
+		}
 	})
+}
+
+// rehearse writes an empty block if the log has not taken a block of ours. After a full disk, NATS
+// may take names but no messages, and each message would wait for another partition.
+func (l *link) rehearse() (err error) {
+	if l.room.refused.Load() {
+		_, err = l.append(Messages, Entry{})
+		l.room.refused.Store(err != nil)
+	}
+	return err
 }
 
 // publishQueued sends the blocks whose turn has come.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"parley/internal/history"
@@ -30,7 +31,8 @@ type Room struct {
 	running sync.WaitGroup // the supervisor of the link
 
 	Stats     Stats
-	delivered position // of our members in the log of messages
+	delivered position    // of our members in the log of messages
+	refused   atomic.Bool // that log has not taken a block of ours; see [link.rehearse]
 
 	// Owned by the loop; others use [Options.Do].
 	hub     *hub.Hub // our own members

@@ -206,3 +206,39 @@ func TestReturningNodeKeepsLimits(t *testing.T) {
 		t.Errorf("%d messages are left: %v", len(entries), err)
 	}
 }
+
+// choked is NATS whose log of messages takes nothing while it is broken.
+type choked struct {
+	cluster.NATS
+	broken  *atomic.Bool
+	refused *atomic.Int32
+}
+
+func (c choked) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
+	if to == cluster.Messages && c.broken.Load() {
+		c.refused.Add(1)
+		return 0, cluster.ErrLost // unlike a timeout, it ends the link at once
+	}
+	return c.NATS.Append(ctx, to, e)
+}
+
+// After a full disk, NATS may take names but no messages. If the node came back, each message would
+// wait for the next partition, and the node would look healthy in between.
+func TestPartitionLastsWhileMessagesAreRefused(t *testing.T) {
+	nats, broken, refused := startNATS(t, t.TempDir(), 0), new(atomic.Bool), new(atomic.Int32)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return choked{conn, broken, refused}, err
+	}
+	one := open(t, nats, opts)
+	a := join(t, one)
+	broken.Store(true)
+	a.says("refused")
+	eventually(t, "the node tries again", func() bool { return refused.Load() > 2 || one.Partitioned() == nil })
+	if one.Partitioned() == nil {
+		t.Error("the partition has ended")
+	}
+	broken.Store(false)
+	eventually(t, "the node is back", func() bool { return one.Partitioned() == nil })
+}
