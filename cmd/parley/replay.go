@@ -46,7 +46,7 @@ The exit code is 1 if there is a difference. Make captures with parley tap --pca
 	flags.StringVar(&f.to, "to", "", "`address` of a server, for which to play the clients")
 	flags.StringVar(&f.against, "against", "", "`address` of a second server, to compare with the first")
 	flags.StringVar(&f.listen, "listen", "", "`address` to listen on, to play the server")
-	flags.Float64Var(&f.speed, "speed", 0, "1 keeps the pauses of the capture; 0 cuts them to about 1 s")
+	flags.Float64Var(&f.speed, "speed", 0, "1 keeps the pauses of the capture; 0 shortens them")
 	flags.DurationVar(&f.timeout, "timeout", 5*time.Second, "time to wait for a line")
 	return abandonable(cmd)
 }
