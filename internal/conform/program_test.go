@@ -280,7 +280,7 @@ func TestLimitNamesABlockedPort(t *testing.T) {
 func TestEndBeforeARepeat(t *testing.T) {
 	var clients atomic.Int32
 	program := newFake(t, func(conn net.Conn) bool {
-		if clients.Add(1) == 2 {
+		if clients.Add(1) == 3 {
 			return true
 		}
 		_, _ = io.WriteString(conn, "supported\n")
@@ -288,13 +288,13 @@ func TestEndBeforeARepeat(t *testing.T) {
 		return false
 	})
 	var checks []*conform.Check
-	for _, id := range []string{"one", "two"} {
+	for _, id := range []string{"one", "two", "three"} {
 		c := check(id, func(t *conform.ServerT) { t.Connect("alice") })
 		c.Phase = conform.Alone
 		checks = append(checks, c)
 	}
 	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, checks...)
-	if report.Count(conform.Passed) != 2 || !strings.Contains(report.Died, "exit status 0") {
+	if report.Count(conform.Passed) != 3 || !strings.HasSuffix(report.Died, "exit status 0; it was alive before three, two") {
 		t.Errorf("%d checks have passed; died: %q", report.Count(conform.Passed), report.Died)
 	}
 }

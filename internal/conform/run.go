@@ -207,7 +207,7 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 		return result
 	}
 	if r.alone && result.used && (result.isUnexplained() || result.isHindered()) { // an earlier check may be the reason
-		r.checkAlive(r.suspects(c.ID)) // a new start would hide that the program has ended
+		r.checkAlive(slices.Compact([]string{c.ID, r.latest})) // a new start would hide that the program has ended
 		result = r.try(c, stream+" afresh")
 		r.frail = r.frail || result.isRight()
 	}
