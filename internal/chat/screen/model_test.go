@@ -451,4 +451,6 @@ func TestWiderWindowSkipsNothing(t *testing.T) {
 	m.shows(t, "word word")
 	m.Update(tea.WindowSizeMsg{Width: 200, Height: 12})
 	m.shows(t, "line 0 ")
+	m.keys("<pgdown>")
+	m.shows(t, "line 10 ")
 }

@@ -47,6 +47,8 @@ func (p *pane) start() place {
 		return p.ending(end)
 	case p.top.item < first:
 		return place{item: first}
+	case p.top.item < end: // in a wider window, the item has fewer rows
+		return place{p.top.item, min(p.top.row, len(p.rows(p.top.item))-1)}
 	}
 	return p.top
 }
