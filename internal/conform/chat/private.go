@@ -194,6 +194,8 @@ func privmsgNeedsLogin(t *conform.ServerT) {
 
 func privmsgAfterFailedLogin(t *conform.ServerT) {
 	alice, bob, carol := t.Connect("alice"), member(t, "bob"), member(t, "carol")
+	alice.PassOver(isMessage) // notices of logins, for example
+	bob.PassOver(isMessage)
 	for _, bad := range []string{carol.Name, "not a name"} {
 		for _, p := range []*conform.Peer{alice, bob} {
 			p.Send("login " + bad)

@@ -313,7 +313,8 @@ func refusedToTheEnd(t *conform.ServerT, p block) {
 
 // keepsTrying publishes ten messages from p in the last moments of the block. They must not count after it.
 func keepsTrying(t *conform.ServerT, p block) {
-	if p.isOver(t) { // the last message may have counted, and ten more would begin a block
+	// After the block, the last message may have counted. Without msgok, nothing shows which of ten do.
+	if p.isOver(t) || t.Learned("msg-answered") == noAnswer {
 		return
 	}
 	t.Pause(afterBlock(t) - 800*time.Millisecond - time.Since(p.known))
