@@ -90,7 +90,7 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 		m.settle(&m.knowsNames, r.cluster.SettleNames, func() {
 			m.conn.InTurn(func() { reply(session.Reply{Lines: r.cluster.Users()}) })
 		})
-	default: // Settle
+	default: // Settle and Switch
 		reply = r.abandonable(m, reply)
 		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { done(nil) })
 	}

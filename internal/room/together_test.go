@@ -61,6 +61,27 @@ func TestOneReadWaitsOnce(t *testing.T) {
 	}
 }
 
+// A message that another node has acknowledged arrives in the mode that the client had then.
+//
+// Rules: P-42, P-84
+func TestModeChangesAfterTheWait(t *testing.T) {
+	n := new(nodes)
+	var m room.Member
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}, InboxLimit: 1, InboxBytes: 100}
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, opts, new(session.Stats))
+	for i, line := range []string{"sync\n", "async\nasync\ninbox\n"} {
+		if m.Receive(time.Now(), []byte(line)); len(n.replies) != i+1 {
+			t.Fatalf("%q has not waited for the other nodes", line)
+		}
+		m.Deliver(hub.NewBlock([]byte("msg bob "+strings.Fields(line)[0]+"\n"), 1))
+		n.replies[i]()
+		m.Proceed(time.Now())
+	}
+	if got, want := output(&m), "msg bob sync\nmodeok\nmodeok\nmodeok\ninbox 1\nmsg bob async\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Publish never replies.
 func (*nodes) Publish(*hub.Member, *hub.Block, func(int)) {}
 

@@ -21,6 +21,7 @@ const (
 	Whisper      // send a block to the member called Name (P-51)
 	Users        // get the line that lists all members (P-55)
 	Settle       // wait for everything that was answered to anybody before (P-84)
+	Switch       // wait in the same way, before the mode changes (P-42)
 	Page         // get a page of the history
 	Search       // search the history
 )
@@ -29,7 +30,7 @@ const (
 // the reply.
 type Ask struct {
 	Kind    Kind
-	Verb    proto.Verb // Settle: the command that needs it
+	Verb    proto.Verb // Settle and Switch: the command that needs it
 	Name    string
 	Block   *hub.Block
 	Stamped bool // Publish: the sender learns whether the block is stored

@@ -52,8 +52,8 @@ var commands = [proto.NumVerbs]command{
 	proto.Privmsg:     {run: (*Session).privmsg, authorized: true},
 	proto.Users:       {run: (*Session).users, answers: true, costly: true},
 	proto.Help:        {run: (*Session).help, answers: true},
-	proto.Sync:        {run: (*Session).sync},
-	proto.Async:       {run: (*Session).async},
+	proto.Sync:        {run: (*Session).mode},
+	proto.Async:       {run: (*Session).mode},
 	proto.Inbox:       {run: (*Session).settle, answers: true},
 	proto.Joke:        {run: (*Session).joke, answers: true},
 	proto.StampLines:  {run: (*Session).stamp},
@@ -110,6 +110,8 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 		s.answerWith(r.Lines)
 	case Settle:
 		return s.settled(now, a, r.Newest)
+	case Switch:
+		s.switched(a.Verb)
 	case Page, Search:
 		if r.Err != nil {
 			r.Lines = []byte(proto.CmdUnsupported)
@@ -319,16 +321,20 @@ func (s *Session) joke(time.Time, proto.Command) Answer {
 	return say(string(proto.AppendJoke(nil, s.opts.Jokes[rand.IntN(len(s.opts.Jokes))])))
 }
 
-// sync and async switch the mode at exactly this point of the stream (P-42).
-func (s *Session) sync(time.Time, proto.Command) Answer {
-	s.inSync = true
-	s.out.hearNoMore(false, s.limits.Memory)
-	return say(proto.ModeOK)
+// mode serves sync and async. Messages that anybody has had an answer for arrive in the old mode (P-84).
+func (s *Session) mode(_ time.Time, c proto.Command) Answer {
+	if s.inSync == (c.Verb == proto.Sync) {
+		return say(proto.ModeOK)
+	}
+	return ask(Ask{Kind: Switch, Verb: c.Verb})
 }
 
-func (s *Session) async(time.Time, proto.Command) Answer {
-	s.inSync = false
-	return say(proto.ModeOK)
+// switched changes the mode at exactly this point of the stream (P-42).
+func (s *Session) switched(to proto.Verb) {
+	if s.inSync = to == proto.Sync; s.inSync {
+		s.out.hearNoMore(false, s.limits.Memory)
+	}
+	s.Reply(proto.ModeOK)
 }
 
 // stamp implements X-3.

@@ -108,7 +108,7 @@ func (p *peer) reply(a session.Ask) (r session.Reply) {
 		r.Err = h.Whisper(a.Name, a.Block)
 	case session.Users:
 		r.Lines = h.Users()
-	case session.Settle:
+	case session.Settle, session.Switch:
 		r.Newest = p.r.ids
 	case session.Page, session.Search, session.Nothing:
 		r.Lines = []byte("history 0\n")
