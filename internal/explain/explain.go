@@ -215,6 +215,9 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 		return e
 	}
 	text := c.framing(&e, raw)
+	if !c.begun && (from == proto.Client && isForeign(text) || isForeign(c.sides[proto.Client].line.bytes)) {
+		c.lose() // the server answers once, and ends the connection
+	}
 	if from == proto.Client && !c.begun {
 		c.begun = true
 		if form, _ := rules.Explain(rules.Sum, from, string(text)); form != nil && c.opts.Protocol != Chat {
@@ -235,6 +238,12 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 	c.state.Pending = len(c.pending)
 	e.State = c.state
 	return e
+}
+
+// isForeign reports whether a client's first line, or its beginning, is another protocol (P-17).
+func isForeign(line []byte) bool {
+	opening := proto.OpeningOf(line)
+	return opening == proto.TLSHello || opening == proto.TURNRequest || proto.EndsAsHTTP(line)
 }
 
 // refusesEarly reports whether a line of the server answers a long line before its end (P-8).

@@ -212,6 +212,20 @@ func TestAccess(t *testing.T) {
 	}
 }
 
+// A server answers another protocol once, perhaps before the line has ended, and nothing after it.
+//
+// Rules: P-17
+func TestOtherProtocols(t *testing.T) {
+	for _, opening := range []string{"GET / HTTP/1.1\r\nHost: a\r\n\r\n", "\x16\x03\x01", "\x16\x03\x01\nmsg x\n", "\x00\x03\x00"} {
+		c := explain.New(explain.Options{})
+		c.Receive(noon, proto.Client, []byte(opening))
+		events := c.Receive(noon, proto.Server, []byte(proto.CmdUnsupported))
+		if found := show(append(events, c.End(noon, proto.Server, false)...)); found != "" {
+			t.Errorf("%q: %s", opening, found)
+		}
+	}
+}
+
 // A server refuses a long line before its end. Later answers still belong to their commands.
 //
 // Rules: P-8
