@@ -50,6 +50,24 @@ func TestScriptEndsAtARefusedLogin(t *testing.T) {
 	runs(t.Context(), t, "/login ci\none\n", exitFailed, "not all lines were sent", "chat", address)
 }
 
+// Rules: P-24
+func TestScriptGoesOnUnderTheNameThatItWants(t *testing.T) {
+	t.Parallel()
+	var named atomic.Bool
+	address := misbehave(t, func(line string) string {
+		switch verb, _, _ := strings.Cut(line, " "); {
+		case verb == "login" && named.Swap(true):
+			return "loginerr username already in use\n"
+		case verb == "login":
+			return "loginok\n"
+		case verb == "msg":
+			return "msg bob heard\nmsgok 1\n"
+		}
+		return proto.CmdUnsupported
+	})
+	runs(t.Context(), t, "/login ci\none\n", exitFailed, "heard", "chat", "ci@"+address)
+}
+
 // Rules: P-61
 func TestScriptDoesNotWaitForHours(t *testing.T) {
 	t.Parallel()

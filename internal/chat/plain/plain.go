@@ -191,8 +191,8 @@ func (d *display) handle(event uplink.Event) {
 		}
 	case uplink.Answer:
 		d.unsent = d.unsent || e.Err != nil
-		if d.opts.Script && e.Err != nil && e.Request.Verb == proto.Login { // later lines would have another name
-			d.err = ErrUnsent
+		if d.opts.Script && e.Err != nil && e.Request.Verb == proto.Login && string(e.Request.Name) != d.Status.Name {
+			d.err = ErrUnsent // later lines would have another name
 		}
 	case client.Segment:
 		d.segment(e)
