@@ -283,6 +283,9 @@ func (c *Conn) begin(p Peer) {
 		c.link.close(true, func() {})
 		return
 	}
+	if p.State() >= session.Draining { // no limit counts a refused connection, so it must not wait for a sweep
+		c.loop.spoke = append(c.loop.spoke, c)
+	}
 	c.queue() // input may have arrived already
 	c.Touch()
 }

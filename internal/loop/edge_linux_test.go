@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"parley/internal/hub"
+	"parley/internal/loop"
 	"parley/internal/session"
 	"parley/proto"
 )
@@ -357,6 +359,45 @@ func TestManySendAndLeave(t *testing.T) {
 	})
 	for range questions {
 		c.expect("", strings.TrimSpace(proto.HelpAnswer))
+	}
+}
+
+// A refused connection has no place, so it must not keep its descriptor until a fan-out has ended.
+//
+// Rules: P-72
+func TestManyAreRefusedDuringAFanOut(t *testing.T) {
+	const members, crowd, few = 200, 200, 32
+	h, most := open(t, "polled"), int32(0)
+	for range members {
+		h.dial(t)
+	}
+	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.loop.Unlisten(ln)
+	refuse := func(c *loop.Conn, _ netip.AddrPort) loop.Peer {
+		p := h.serve(c)
+		p.EOF(h.loop.Now())
+		most = max(most, h.open.Load()-members)
+		return p
+	}
+	if err := h.loop.Listen(ln, refuse, func(error) time.Duration { return time.Second }); err != nil {
+		t.Fatal(err)
+	}
+	h.loop.Do(func() {
+		for range crowd {
+			if nc, err := net.Dial("tcp", ln.Addr().String()); err == nil {
+				t.Cleanup(func() { nc.Close() })
+			}
+		}
+		h.hub.Publish(nil, hub.NewBlock([]byte("msg a b\n"), 1))
+	})
+	for range crowd {
+		<-h.ended
+	}
+	if most > few {
+		t.Errorf("%d refused connections were open at once", most)
 	}
 }
 
