@@ -195,9 +195,9 @@ func (r *Report) Verdict() Verdict {
 // sentence returns the verdict for people.
 func (r *Report) sentence() string {
 	n := r.run.Count(conform.Failed)
-	reached, total := r.run.Points()
+	isHindered := func(e entry) bool { return e.Status == conform.Skipped && !e.Excused }
 	switch verdict := r.Verdict(); {
-	case verdict == AllPassed && reached < total:
+	case verdict == AllPassed && slices.ContainsFunc(r.entries, isHindered):
 		return "No check failed, but some could not run."
 	case verdict == AllPassed:
 		return "All checks passed."

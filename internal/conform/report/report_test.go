@@ -294,9 +294,10 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// If points are missing, the report does not say that all checks passed.
+// If a required check was skipped, the report does not say that all passed. Its points do not matter.
 func TestNotAllRan(t *testing.T) {
-	run := &conform.Report{Target: conform.Server, Results: []conform.Result{{Check: help, Status: conform.Passed}, {Check: help, Status: conform.Skipped}}}
+	free := &conform.Check{ID: "free"}
+	run := &conform.Report{Target: conform.Server, Results: []conform.Result{{Check: help, Status: conform.Passed}, {Check: free, Status: conform.Skipped}}}
 	var text strings.Builder
 	if err := plainText(full(run))(&text); err != nil || !strings.Contains(text.String(), "some could not run") {
 		t.Errorf("%v\n%s", err, &text)
