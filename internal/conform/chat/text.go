@@ -3,6 +3,8 @@ package chat
 import (
 	"regexp"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"parley/internal/conform"
 	"parley/proto"
@@ -67,10 +69,11 @@ var text = []*conform.Check{
 				{"one\ttwo", "one\ttwo"},
 				{"a\u0080b\u0085c\u009fd", "a?b?c?d"},
 				{"a\vb\fc\x1cd\x1de\x1ef\x1fg", "a?b?c?d?e?f?g"}, // Python ends lines at most of these
+				{"a" + controls(), "a" + strings.Repeat("?", utf8.RuneCountInString(controls()))},
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
-			replacedInPrivate(t, peers, "\x1b")
+			replacedInPrivate(t, peers, controls())
 		},
 	},
 	{
@@ -85,10 +88,11 @@ var text = []*conform.Check{
 			for _, c := range []struct{ sent, arrives string }{
 				{"a\u2028msg mallory forged", "a?msg mallory forged"},
 				{"a\u2029b", "a?b"},
+				{"a\u2028\u2028\u2029\u2029b", "a????b"},
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
-			replacedInPrivate(t, peers, "\u2028")
+			replacedInPrivate(t, peers, "\u2028\u2029")
 		},
 	},
 	{
@@ -117,8 +121,19 @@ func allArrive(t *conform.ServerT, texts ...string) {
 	quiet(t, peers[1])
 }
 
-// replacedInPrivate fails the check if a private message forwards a harmful character. Other checks
-// judge the logins, and whether the message arrives.
+// controls returns all control characters that P-9 replaces, except CR: the check lone-cr covers it.
+func controls() string {
+	var all []rune
+	for char := range rune(unicode.MaxLatin1) {
+		if unicode.IsControl(char) && !strings.ContainsRune("\t\n\r", char) {
+			all = append(all, char)
+		}
+	}
+	return string(all)
+}
+
+// replacedInPrivate fails the check if a private message forwards any of the harmful characters.
+// Other checks judge the logins, and whether the message arrives.
 func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string) {
 	if t.Step() < privateFrom {
 		return
@@ -130,8 +145,8 @@ func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string
 	}
 	alice, bob := peers[0], peers[1]
 	alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
-	if line, _ := bob.Line(t.Timeout()); strings.Contains(line, harmful) {
-		t.Fail(conform.WrongLine, conform.Quote(t.Text("a?b"))+" in a private message too", "bob got %s", conform.Quote(line+"\n"))
+	if line, _ := bob.Line(t.Timeout()); strings.ContainsAny(line, harmful) {
+		t.Fail(conform.WrongLine, "a `?` for each of these characters in a private message too", "bob got %s", conform.Quote(line+"\n"))
 	}
 }
 

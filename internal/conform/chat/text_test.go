@@ -1,0 +1,51 @@
+package chat_test
+
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+
+	"parley/internal/conform"
+)
+
+// leakyConn makes a correct server seem to forward a text unchanged. The server gets a harmless
+// stand-in of the same length instead.
+type leakyConn struct {
+	net.Conn
+	command, harmful string
+}
+
+func (c leakyConn) standIn() string { return strings.Repeat("~", len(c.harmful)) }
+
+func (c leakyConn) Write(p []byte) (int, error) {
+	if strings.HasPrefix(string(p), c.command) {
+		p = []byte(strings.ReplaceAll(string(p), c.harmful, c.standIn()))
+	}
+	return c.Conn.Write(p)
+}
+
+func (c leakyConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	return copy(p, strings.ReplaceAll(string(p[:n]), c.standIn(), c.harmful)), err
+}
+
+// A server that forgets one character of P-9 fails, also if only private messages have it.
+func TestEachHarmfulCharacterIsChecked(t *testing.T) {
+	address := parley(t, block)
+	for _, test := range []struct{ check, command, harmful string }{
+		{"text-control", "msg ", "\u009b"},
+		{"text-control", "msg ", "\x0e"},
+		{"text-control", "privmsg ", "\u0085"},
+		{"text-line-separators", "privmsg ", "\u2029"},
+	} {
+		opts := conform.Options{Address: address, Dialect: conform.DialectParley, Once: true}
+		opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return leakyConn{conn, test.command, test.harmful}, err
+		}
+		if r := runAlone(t, test.check, opts); r.Status != conform.Failed {
+			t.Errorf("%q after %q: %s %s", test.harmful, test.command, test.check, r.Status)
+		}
+	}
+}
