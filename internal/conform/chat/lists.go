@@ -193,9 +193,13 @@ func usersGoneWithoutALine(t *conform.ServerT) {
 // leavesWithoutALine finds the client's name by comparing lists, because it must send nothing.
 func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, leave func(*conform.Peer)) {
 	for round := range rounds {
-		before, bob := namesAsked(alice), t.Dial(fmt.Sprint(who, round+1))
+		before := make(map[string]bool)
+		for _, name := range namesAsked(alice) {
+			before[name] = true
+		}
+		bob := t.Dial(fmt.Sprint(who, round+1))
 		awaitMember(t, alice, bob) // until then, the only new name may be that of a stranger
-		fresh := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) })
+		fresh := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return before[name] })
 		leave(bob)
 		if len(fresh) == 1 {
 			awaitGone(t, alice, fresh[0])
