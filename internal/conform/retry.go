@@ -91,8 +91,30 @@ func (r *run) repeat(first *Result) Result {
 	case alone.overlooked > first.overlooked: // the first failure was a habit that another check has named since
 		return alone
 	}
-	alone.Status = Remark
-	alone.Remarks = append(slices.Clone(alone.Remarks), "it passes now, but failed at first: "+first.Message)
-	alone.Message = strings.Join(alone.Remarks, "; ")
+	alone.remarkOn(first)
 	return alone
+}
+
+// remarkOn adds to a pass that the check has failed at first.
+func (r *Result) remarkOn(first *Result) {
+	r.Status = Remark
+	r.Remarks = append(slices.Clone(r.Remarks), "it passes now, but failed at first: "+first.Message)
+	r.Message = strings.Join(r.Remarks, "; ")
+}
+
+// ruleOutPause repeats a check if one pause of the whole server explains its result. That is so for
+// a timeout with a cause, and for a skip after the check has begun. If the check does not pass
+// then, later ones get no such repeat, because a slow server would run out of time.
+func (r *run) ruleOutPause(first *Result) Result {
+	skipped := first.isHindered() && first.Token != "" && r.opts.Server == nil // else tryFairly has repeated it
+	timedOut := first.Kind == Timeout && first.Cause != ""
+	if first.Check.TestServer == nil || !skipped && !timedOut || r.stalls || r.opts.Once || r.isOver() {
+		return *first
+	}
+	again := r.attempt(first.Check, first.Check.ID+" after a pause")
+	if r.stalls = !again.isRight(); r.stalls {
+		return *first
+	}
+	again.remarkOn(first)
+	return again
 }

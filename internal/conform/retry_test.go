@@ -144,3 +144,33 @@ func TestServerStumblesOnce(t *testing.T) {
 		t.Errorf("%s: %s; harmed: %q", r.Status, r.Message, report.Harmed)
 	}
 }
+
+// An answer after a pause of the whole server looks like proof of a cause, so it needs a second look.
+func TestOnePauseProvesNoCause(t *testing.T) {
+	for pauses, want := range map[int]conform.Status{1: conform.Remark, 2: conform.Failed} {
+		runs := 0
+		c := check("waits", func(t *conform.ServerT) {
+			if runs++; runs <= pauses {
+				t.FailBecause("it waits for a silent client", conform.Timeout, "an answer", "it came late")
+			}
+		})
+		c.Phase = conform.Last
+		if r := run(t, serve(t, polite(nil)), c).Results[0]; r.Status != want {
+			t.Errorf("after %d pauses: %s: %s", pauses, r.Status, r.Message)
+		}
+	}
+}
+
+// A pause during a login must not cost the points of a check, and of all that need it.
+func TestOnePauseSkipsNothing(t *testing.T) {
+	runs := 0
+	c := check("logs-in", func(t *conform.ServerT) {
+		if runs++; runs == 1 {
+			t.Skip("it requires a login, which failed")
+		}
+	})
+	c.Phase = conform.Alone
+	if r := run(t, serve(t, polite(nil)), c).Results[0]; r.Status != conform.Remark {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}

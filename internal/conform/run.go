@@ -79,6 +79,7 @@ type run struct {
 
 	repeats time.Duration // how long failed checks may still be repeated; belongs to the run's goroutine
 	frail   bool          // a check has passed only on a fresh server; belongs to the run's goroutine
+	stalls  bool          // see [run.ruleOutPause]; belongs to the run's goroutine
 
 	looking  sync.Mutex   // held while a goroutine checks whether the server is alive
 	answered atomic.Bool  // the server has answered at least once
@@ -163,6 +164,7 @@ func (r *run) oneAlone(c *Check) {
 	if r.opts.Programs == nil && r.opts.Server == nil && result.isUnexplained() {
 		result = r.repeat(&result)
 	}
+	result = r.ruleOutPause(&result)
 	r.store(&result)
 	r.announce(&result)
 }
