@@ -26,3 +26,31 @@ func TestEndComesIntoSight(t *testing.T) {
 		t.Error("the log does not follow")
 	}
 }
+
+// TestLateStepOfSmoothScroll does what Chromium does if a message arrives during a smooth scroll
+// to the end: its last step returns to the old end.
+func TestLateStepOfSmoothScroll(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.reader(), s.dial()
+	tb.click("#latest")
+	c.lines(100, 101)
+	tb.waitText("line 100")
+	for _, input := range []struct {
+		event   string
+		follows bool
+	}{
+		{`new WheelEvent("wheel", { deltaY: 120 })`, true},
+		{`new KeyboardEvent("keydown", { key: "PageDown" })`, true},
+		{`new WheelEvent("wheel", { deltaY: -120 })`, false},
+	} {
+		tb.run(`{
+			const log = document.querySelector("#log");
+			log.dispatchEvent(` + input.event + `);
+			log.scrollTop -= 26;
+			log.dispatchEvent(new Event("scroll"));
+		}`)
+		if got := get[bool](tb, following); got != input.follows {
+			t.Errorf("after %s, following is %v", input.event, got)
+		}
+	}
+}

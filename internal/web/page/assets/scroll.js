@@ -6,6 +6,9 @@ const nearEnd = 30;
 /** Browsers round positions in several ways. At the end, even a scroll downwards can move the box up by a pixel or two. */
 const rounding = 3;
 
+/** Milliseconds for which a smooth scroll may continue after a key or a turn of the wheel. */
+const smooth = 1000;
+
 /**
  * Browsers send the same event when the user scrolls and when the layout changes: a
  * higher box, or one with less content, cannot stay where it was. Only the user decides
@@ -26,6 +29,8 @@ export class Scroll {
   #last = { top: 0, height: 0, content: 0 };
   /** The distance from the end at which the box follows, so that the small steps of a slow scroll add up. */
   #distance = 0;
+  /** The time until which a smooth scroll downwards may run. */
+  #downUntil = 0;
 
   /**
    * @param {HTMLElement} box
@@ -43,7 +48,10 @@ export class Scroll {
     document.addEventListener("visibilitychange", () => {
       if (!document.hidden && box.scrollTop !== this.#last.top) resized();
     });
+    box.addEventListener("wheel", ({ deltaY }) => this.#steered(deltaY > 0), { passive: true });
+    box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["PageDown", "ArrowDown", " "].includes(key)));
     box.addEventListener("pointerdown", ({ target, button }) => {
+      this.#steered(false);
       if (target === box && button === 0) this.held = true;
     });
     // If a context menu takes the release, the next move shows it.
@@ -57,12 +65,19 @@ export class Scroll {
     }
   }
 
+  /** @param {boolean} down does the user's latest input scroll downwards? */
+  #steered(down) {
+    this.#downUntil = down ? performance.now() + smooth : 0;
+  }
+
   /** Finds out why the position has changed, and calls the listener. */
   check() {
     const { top, height, content } = this.#last;
     const { scrollTop, clientHeight, scrollHeight } = this.#box;
     if (scrollTop === top) return;
     if (clientHeight !== height || scrollHeight !== content) return this.#listener.resized();
+    // A smooth scroll aims at the end that it began with. After a new message, it pulls the box up.
+    if (this.following && performance.now() < this.#downUntil) return this.#listener.resized();
     this.accept();
     this.#listener.scrolled();
   }
