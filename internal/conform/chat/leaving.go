@@ -207,6 +207,14 @@ func browserRefused(t *conform.ServerT) {
 		bob.Send(line)
 		bob.ExpectLine(notSupported)
 	}
+	t.Note("A first line that only resembles such a request ends nothing.")
+	for i, line := range []string{"dance HTTP/2", "dance HTTP/1.1 now", "\x16\x04dance"} {
+		person := t.Dial(fmt.Sprint("person", i+1))
+		for _, line := range []string{line, "dance"} {
+			person.Send(line)
+			person.ExpectLine(notSupported)
+		}
+	}
 	bob.Quiet()
 }
 
