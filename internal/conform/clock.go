@@ -105,7 +105,7 @@ func every(interval time.Duration, do func()) (stop func()) {
 type limitError struct{ limit time.Duration }
 
 func (e limitError) Error() string {
-	return fmt.Sprintf("the checks did not finish within %v; raise --limit to give them more time, or look for a sleep in the program", e.limit)
+	return fmt.Sprintf("the checks did not finish within %v; raise --limit to give them more time, or look for a sleep or a loop that ignores EOF", e.limit)
 }
 
 // limited returns a context that ends after limit on this clock; 0 is no limit. The context
