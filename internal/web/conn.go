@@ -26,6 +26,9 @@ const (
 	// closeWithin is how long a browser has to read the rest of a frame and our close
 	// frame, and to answer it.
 	closeWithin = time.Second
+	// lastFrameWithin is how long a write over TLS may go on after the browser's end. It can delay
+	// the release of the name, which has one second (P-11).
+	lastFrameWithin = 250 * time.Millisecond
 	// maxAhead is how much the reader reads ahead of the session. It sees a close
 	// frame that comes after no more than that.
 	maxAhead = 16 << 10
@@ -253,7 +256,7 @@ func (c *conn) abort() {
 }
 
 // end records why nothing more arrives. A browser that has closed reads no more
-// either, so a write to it stops at once.
+// either, so a write to it stops.
 func (c *conn) end(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -263,7 +266,11 @@ func (c *conn) end(err error) {
 	c.ended = err
 	c.noWrite = true
 	c.changed.Broadcast()
-	_ = c.nc.SetWriteDeadline(past)
+	deadline := past
+	if _, secure := c.nc.(*tls.Conn); secure { // after a timeout, TLS could not send our close frame
+		deadline = time.Now().Add(lastFrameWithin)
+	}
+	_ = c.nc.SetWriteDeadline(deadline)
 	if c.onEnd != nil {
 		c.onEnd()
 	}

@@ -123,6 +123,30 @@ func TestEndWhileTLSWrites(t *testing.T) {
 	}
 }
 
+// TLS cannot write again after a timeout, so the browser's end must not interrupt a frame.
+//
+// Rules: P-91
+func TestCloseFrameBehindAWriteOfTLS(t *testing.T) {
+	config := &tls.Config{Certificates: certificates(), SessionTicketsDisabled: true}
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		defer far.Close()
+		c, browser := newConn(tls.Server(near, config), nil, 0), tls.Client(far, &tls.Config{InsecureSkipVerify: true})
+		go c.receive()
+		if err := browser.Handshake(); err != nil {
+			t.Fatal(err)
+		}
+		go c.Write([]byte("a line\n"))
+		synctest.Wait()
+		_, _ = io.WriteString(browser, "\x88\x82\x00\x00\x00\x00\x0f\xa0")
+		synctest.Wait()
+		go c.Close()
+		if got, err := io.ReadAll(browser); string(got) != "\x81\x07a line\n\x88\x02\x0f\xa0" {
+			t.Errorf("got %q, %v; want the line and the code 4000", got, err)
+		}
+	})
+}
+
 func certificates() []tls.Certificate {
 	s := httptest.NewTLSServer(nil)
 	defer s.Close()
