@@ -43,6 +43,11 @@ func TestMenuPaste(t *testing.T) {
 	c.press("7\r")
 	c.shows("Users: 2")
 
+	c.press("4\rthe cursor moves\r9\r9\x1b[D")
+	c.shows(`(?s)the cursor moves.*several lines arrived.*Your choice:\s*$`)
+	c.press("6\r")
+	c.shows("Messages: 0")
+
 	c.press("4\r" + pasteStart + strings.Repeat("日", 5000) + pasteEnd + "\r")
 	c.shows(`(?s)too long.*Your choice:\s*$`)
 	c.press("4\r" + pasteStart + strings.Repeat("本", 1500) + pasteEnd + "\r")

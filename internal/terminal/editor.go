@@ -91,7 +91,7 @@ func (e *Editor) Keys() (all, ended int64) { return e.keys.Load(), e.ended.Load(
 // Discard erases the unfinished line.
 func (e *Editor) Discard() {
 	select {
-	case e.typed.keys <- entry{key: ctrlU}:
+	case e.typed.keys <- entry{key: ctrlE + ctrlU}: // a paste without marks may have moved the cursor
 	default: // the line stays visible
 	}
 }

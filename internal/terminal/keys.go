@@ -14,6 +14,7 @@ import (
 
 const (
 	ctrlC  = "\x03"
+	ctrlE  = "\x05"
 	ctrlU  = "\x15"
 	ctrlW  = "\x17"
 	ctrlZ  = "\x1a"
