@@ -86,6 +86,7 @@ func (m *model) Init() tea.Cmd {
 
 // Update implements [tea.Model].
 func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
+	shown := m.Current
 	switch msg := msg.(type) {
 	case batch:
 		for _, event := range msg {
@@ -119,7 +120,7 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		return m, tea.Quit
 	}
 	before := m.layout
-	if m.arrange(); m.layout != before && m.chatWidth > 0 && m.mode != copying {
+	if m.arrange(); (m.layout != before || m.Current != shown) && m.chatWidth > 0 && m.mode != copying {
 		m.tab().jump(m.tab().start()) // more room may have brought the end into sight
 	}
 	m.markRead()

@@ -6,9 +6,10 @@ type pane struct {
 	span func() (first, end int)
 	rows func(item int) []string // at least one
 
-	height int
-	held   bool  // the window stays at top; otherwise it follows the newest item
-	top    place // of the first row
+	height  int
+	held    bool  // the window stays at top; otherwise it follows the newest item
+	top     place // of the first row
+	topRows int   // how many rows its item had then
 
 	cursor, anchor int  // the ends of the selection
 	ranging        bool // the anchor stays when the cursor moves
@@ -47,10 +48,17 @@ func (p *pane) start() place {
 		return p.ending(end)
 	case p.top.item < first:
 		return place{item: first}
-	case p.top.item < end: // in a wider window, the item has fewer rows
-		return place{p.top.item, min(p.top.row, len(p.rows(p.top.item))-1)}
+	case p.top.item < end && p.top.row > 0: // in a wider window, the item has fewer rows
+		return place{p.top.item, p.top.row * min(len(p.rows(p.top.item)), p.topRows) / p.topRows}
 	}
 	return p.top
+}
+
+func (p *pane) setTop(to place) {
+	p.top, p.topRows = to, 1
+	if _, end := p.span(); to.item < end && to.row > 0 {
+		p.topRows = len(p.rows(to.item))
+	}
 }
 
 // visible returns the rows of the window, and the index after the last item in it.
@@ -67,7 +75,8 @@ func (p *pane) visible() (rows []string, next int) {
 // jump moves the window to a place. At the end of the list, it follows new items again.
 func (p *pane) jump(to place) {
 	_, end := p.span()
-	p.top, p.held = to, to.before(p.ending(end))
+	p.held = to.before(p.ending(end))
+	p.setTop(to)
 }
 
 func (p *pane) scroll(rows int) { p.jump(p.walk(p.start(), rows)) }
@@ -86,6 +95,7 @@ func (p *pane) point(item int) {
 	if highest := (place{item: p.cursor}); highest.before(p.top) {
 		p.top = highest
 	}
+	p.setTop(p.top)
 }
 
 // selection returns the span of the selected items that still exist.

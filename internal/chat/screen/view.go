@@ -163,6 +163,9 @@ func (m *model) chatColumn() (title string, rows []string) {
 		title += m.quiet.of(" private")
 	}
 	rows, _ = m.tab().visible()
+	if m.mode == typing && !m.tab().held { // the hints for a command must not cover the newest messages
+		rows = rows[min(max(len(rows)+len(m.popup())-m.bodyHeight, 0), len(rows)):]
+	}
 	return title + m.unreadElsewhere(), rows
 }
 

@@ -1,0 +1,42 @@
+package screen
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	tea "charm.land/bubbletea/v2"
+)
+
+func TestCommandHidesNoNewMessage(t *testing.T) {
+	m := online(80, 12)
+	m.hearLines(0, 30)
+	m.keys("/msg bob a long draft")
+	m.hearLines(30, 32)
+	m.shows(t, "line 31 ")
+}
+
+func TestWiderWindowSkipsNoWords(t *testing.T) {
+	m := online(60, 14)
+	var words strings.Builder
+	for i := range 1500 {
+		fmt.Fprintf(&words, "w%04d ", i)
+	}
+	m.hear("msg", "bob", words.String())
+	m.hearLines(0, 40)
+	m.keys(strings.Repeat("<pgup>", 20))
+	m.shows(t, "w0470")
+	m.Update(tea.WindowSizeMsg{Width: 160, Height: 14})
+	m.shows(t, "w0470")
+}
+
+func TestOtherConversationFollowsAfterResize(t *testing.T) {
+	m := online(80, 12)
+	m.hearLines(0, 20)
+	m.hear("privmsg", "bob", "hi")
+	m.keys("<pgup>^n")
+	m.Update(tea.WindowSizeMsg{Width: 80, Height: 40})
+	m.keys("^n")
+	m.hearLines(20, 60)
+	m.shows(t, "line 59 ")
+}
