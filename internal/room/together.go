@@ -51,6 +51,10 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 	case a.Kind == session.Leave:
 		if m.away++; m.State() >= session.Draining {
 			r.drop(m)
+		} else if m.Pending() == session.Switch { // no message follows, in either mode
+			m.unsettle()
+			m.knowsMessages = false
+			m.giveUp()
 		}
 		return reply, m.away == 1 && r.leave(m) // else it leaves after the cluster's reply
 	}

@@ -82,6 +82,30 @@ func TestModeChangesAfterTheWait(t *testing.T) {
 	}
 }
 
+func (*nodes) Leave(_ *hub.Member, reply func()) { reply() }
+
+// A client that has left needs no other mode, so its name must not wait for the node.
+//
+// Rules: P-11
+func TestLeaveWhileTheModeWaits(t *testing.T) {
+	var m room.Member
+	var posted []func()
+	n, out := new(nodes), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+	m.Join(room.NewTogether(out, n, nil), conn{}, opts, new(session.Stats))
+	m.Receive(time.Now(), []byte("sync\nhistory 1\n"))
+	m.EOF(time.Now())
+	for _, f := range posted {
+		f()
+	}
+	if m.Proceed(time.Now()); n.waited != "messages, messages, " {
+		t.Errorf("waited for %q; history needs its own wait", n.waited)
+	}
+	if got := output(&m); got != "modeok\n" || !m.Leaving() {
+		t.Errorf("got %q, leaving: %v; want modeok, and the end of the membership", got, m.Leaving())
+	}
+}
+
 // Publish never replies.
 func (*nodes) Publish(*hub.Member, *hub.Block, func(int)) {}
 

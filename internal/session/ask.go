@@ -39,9 +39,9 @@ type Ask struct {
 	Newest  int64 // Page and Search: the newest ID that the answer may contain
 }
 
-// idle reports whether an Ask has no effect except its reply.
+// idle reports whether an Ask has no effect except its reply. Only the peer sees its mode.
 func (a *Ask) idle() bool {
-	return a.Kind == Settle || a.Kind == Page || a.Kind == Search || a.Kind == Users
+	return a.Kind == Settle || a.Kind == Switch || a.Kind == Page || a.Kind == Search || a.Kind == Users
 }
 
 // size returns the bytes of text in an Ask.
