@@ -123,8 +123,10 @@ func (l *Life) Reads() bool {
 	}
 }
 
-// WaitsToAnswer reports whether lines wait only so that the peer gets answers.
-func (l *Life) WaitsToAnswer() bool { return l.state == Full || l.state == Asking && l.idle }
+// WaitsToAnswer reports whether lines, or the end, wait only so that the peer gets answers.
+func (l *Life) WaitsToAnswer() bool {
+	return l.state == Full || l.state == Asking && l.idle || l.state == Draining && l.out.places > 0
+}
 
 // Receive handles bytes from the peer. It does not hold on to b.
 func (l *Life) Receive(now time.Time, b []byte) {
@@ -176,7 +178,7 @@ func (l *Life) EOF(now time.Time) {
 // half-close (P-10, P-11). So Probe finds something to send even if all output waits for the disk.
 func (l *Life) Probe() {
 	l.ends = true
-	if (l.state == Full || l.state == Asking) && !l.leaving && !l.out.empty() {
+	if ((l.state == Full || l.state == Asking) && !l.leaving || l.state == Draining) && !l.out.empty() {
 		l.out.foretell()
 	}
 }

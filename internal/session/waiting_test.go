@@ -410,3 +410,21 @@ func TestProbeBehindTheDiskAndAQuery(t *testing.T) {
 		t.Errorf("it can send %q", got)
 	}
 }
+
+// A peer that has closed must not keep its connection until the disk answers.
+//
+// Rules: P-11, P-72
+func TestEndBehindTheDisk(t *testing.T) {
+	r := newRoom(t)
+	r.waits = true
+	p := r.join()
+	p.expect("stamp\nmsg one\n", "modeok")
+	p.EOF(r.now)
+	if !p.WaitsToAnswer() {
+		t.Error("a close frame would not end it")
+	}
+	p.Probe()
+	if got := p.Output(make([][]byte, 0, 1)); len(got) != 1 || string(got[0]) != "msgok" {
+		t.Errorf("it can send %q", got)
+	}
+}
