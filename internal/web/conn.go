@@ -26,9 +26,6 @@ const (
 	// closeWithin is how long a browser has to read the rest of a frame and our close
 	// frame, and to answer it.
 	closeWithin = time.Second
-	// lastFrameWithin is how long a write over TLS may go on after the browser's end. It can delay
-	// the release of the name, which has one second (P-11).
-	lastFrameWithin = 250 * time.Millisecond
 	// maxAhead is how much the reader reads ahead of the session. It sees a close
 	// frame that comes after no more than that.
 	maxAhead = 16 << 10
@@ -268,7 +265,7 @@ func (c *conn) end(err error) {
 	c.changed.Broadcast()
 	deadline := past
 	if _, secure := c.nc.(*tls.Conn); secure { // after a timeout, TLS could not send our close frame
-		deadline = time.Now().Add(lastFrameWithin)
+		deadline = time.Now().Add(closeWithin)
 	}
 	_ = c.nc.SetWriteDeadline(deadline)
 	if c.onEnd != nil {
