@@ -215,7 +215,7 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 		return e
 	}
 	text := c.framing(&e, raw)
-	if !c.begun && (from == proto.Client && isForeign(text) || isForeign(c.sides[proto.Client].line.bytes)) {
+	if !c.begun && (from == proto.Client && (isForeign(text) || proto.EndsAsHTTP(raw.end)) || isForeign(c.sides[proto.Client].line.bytes)) {
 		c.lose() // the server answers once, and ends the connection
 	}
 	if from == proto.Client && !c.begun {

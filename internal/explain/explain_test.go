@@ -226,6 +226,17 @@ func TestOtherProtocols(t *testing.T) {
 	}
 }
 
+// Rules: P-17
+func TestLongRequestOfABrowser(t *testing.T) {
+	c := explain.New(explain.Options{})
+	c.Receive(noon, proto.Client, []byte("GET /"+strings.Repeat("a", 2*proto.MaxLine)+" HTT"))
+	c.Receive(noon, proto.Server, []byte(proto.CmdLineTooLong))
+	c.Receive(noon, proto.Client, []byte("P/1.1\r\nHost: a\r\n\r\n"))
+	if found := show(c.End(noon, proto.Server, false)); found != "" {
+		t.Error(found)
+	}
+}
+
 // A server refuses a long line before its end. Later answers still belong to their commands.
 //
 // Rules: P-8

@@ -19,6 +19,7 @@ type stream struct {
 type piece struct {
 	bytes []byte
 	cuts  []int
+	end   []byte // its last bytes, if it is over the limit
 	over  bool
 	torn  bool // the beginning is missing
 }
@@ -39,6 +40,14 @@ func (s *stream) add(b []byte) (rest []byte, whole bool) {
 	}
 	room := s.limit + 2 - len(s.line.bytes)
 	s.over = s.over || n > room
+	if s.over {
+		const keep = len(" HTTP/1.1\r\n")
+		if s.line.end == nil {
+			s.line.end = bytes.Clone(s.line.bytes[max(len(s.line.bytes)-keep, 0):])
+		}
+		end := append(s.line.end, b[max(n-keep, 0):n]...)
+		s.line.end = end[max(len(end)-keep, 0):]
+	}
 	s.line.bytes = append(s.line.bytes, b[:min(n, room)]...)
 	return b[n:], whole
 }
