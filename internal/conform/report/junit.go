@@ -72,7 +72,8 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
-	if r.Verdict() == NoVerdict { // a CI system would accept a run in which everything was skipped
+	// A CI system accepts any run without a failed check, even if all were skipped or the server has ended.
+	if verdict := r.Verdict(); verdict == NoVerdict || verdict == SomethingFailed && suite.Failures == 0 {
 		suite.Tests++
 		suite.Errors++
 		reason := &junitReason{Message: printable(r.sentence()), Text: printable(strings.Join(append(r.troubles(), r.early()...), "\n"))}

@@ -327,6 +327,15 @@ func TestNoVerdict(t *testing.T) {
 	}
 }
 
+// A server may end between two checks. A CI system must not accept that run, although no check has failed.
+func TestJUnitOfAServerThatEnded(t *testing.T) {
+	run := &conform.Report{Target: conform.Server, Died: "it has ended", Results: []conform.Result{{Check: help, Status: conform.Passed}}}
+	var b strings.Builder
+	if err := full(run).WriteJUnit(&b); err != nil || !strings.Contains(b.String(), `errors="1"`) {
+		t.Errorf("%v\n%s", err, &b)
+	}
+}
+
 func TestLikeness(t *testing.T) {
 	text := func(run *conform.Report) string {
 		var b bytes.Buffer
