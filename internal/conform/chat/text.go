@@ -69,11 +69,13 @@ var text = []*conform.Check{
 				{"one\ttwo", "one\ttwo"},
 				{"a\u0080b\u0085c\u009fd", "a?b?c?d"},
 				{"a\vb\fc\x1cd\x1de\x1ef\x1fg", "a?b?c?d?e?f?g"}, // Python ends lines at most of these
-				{"a" + controls(), "a" + strings.Repeat("?", utf8.RuneCountInString(controls()))},
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
-			replacedInPrivate(t, peers, controls())
+			for _, harmful := range controls() {
+				arrives(t, peers[0], peers[1], t.Text("a"+harmful+"b"), t.Text("a"+replaced(harmful)+"b"))
+			}
+			replacedInPrivate(t, peers, controls()...)
 		},
 	},
 	{
@@ -122,19 +124,24 @@ func allArrive(t *conform.ServerT, texts ...string) {
 }
 
 // controls returns all control characters that P-9 replaces, except CR: the check lone-cr covers it.
-func controls() string {
+// They come in two texts, so that no line exceeds 100 bytes: other checks cover long lines.
+func controls() []string {
 	var all []rune
 	for char := range rune(unicode.MaxLatin1) {
 		if unicode.IsControl(char) && !strings.ContainsRune("\t\n\r", char) {
 			all = append(all, char)
 		}
 	}
-	return string(all)
+	const first = 38 // C1 has two bytes for each character
+	return []string{string(all[:first]), string(all[first:])}
 }
 
-// replacedInPrivate fails the check if a private message forwards any of the harmful characters.
-// Other checks judge the logins, and whether the message arrives.
-func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string) {
+// replaced returns what P-9 makes of harmful characters.
+func replaced(harmful string) string { return strings.Repeat("?", utf8.RuneCountInString(harmful)) }
+
+// replacedInPrivate fails the check unless private messages replace the harmful characters of each text.
+// Other checks judge the logins, and whether the messages arrive.
+func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...string) {
 	if t.Step() < privateFrom {
 		return
 	}
@@ -144,9 +151,15 @@ func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string
 		p.Line(t.Timeout())
 	}
 	alice, bob := peers[0], peers[1]
-	alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
-	if line, _ := bob.Line(t.Timeout()); strings.ContainsAny(line, harmful) {
-		t.Fail(conform.WrongLine, "a `?` for each of these characters in a private message too", "bob got %s", conform.Quote(line+"\n"))
+	for _, harmful := range texts {
+		alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
+		line, ok := bob.Line(t.Timeout())
+		if !ok {
+			return
+		}
+		if strings.ContainsAny(line, harmful) || strings.HasPrefix(line, "privmsg ") && !strings.Contains(line, "a"+replaced(harmful)+"b") {
+			t.Fail(conform.WrongLine, "a `?` for each of these characters in a private message too", "bob got %s", conform.Quote(line+"\n"))
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package chat_test
 
 import (
 	"context"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -28,6 +29,40 @@ func (c leakyConn) Write(p []byte) (int, error) {
 func (c leakyConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	return copy(p, strings.ReplaceAll(string(p[:n]), c.standIn(), c.harmful)), err
+}
+
+// cutConn makes a correct server seem to keep only the start of some lines.
+type cutConn struct {
+	net.Conn
+	kept func(line string) string
+}
+
+func (c cutConn) Write(p []byte) (int, error) {
+	_, err := io.WriteString(c.Conn, c.kept(strings.TrimSuffix(string(p), "\n"))+"\n")
+	return len(p), err
+}
+
+// A text that ends at NUL hides what the server does with the rest. A short buffer is another check's business.
+func TestControlCharactersInCutLines(t *testing.T) {
+	address := parley(t, block)
+	for want, kept := range map[conform.Status]func(string) string{
+		conform.Passed: func(line string) string { return line[:min(len(line), 100)] },
+		conform.Failed: func(line string) string {
+			if strings.HasPrefix(line, "privmsg ") {
+				line, _, _ = strings.Cut(line, "\x00")
+			}
+			return line
+		},
+	} {
+		opts := conform.Options{Address: address, Dialect: conform.DialectParley, Once: true}
+		opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return cutConn{conn, kept}, err
+		}
+		if r := runAlone(t, "text-control", opts); r.Status != want {
+			t.Errorf("%s, want %s: %s", r.Status, want, r.Message)
+		}
+	}
 }
 
 // A server that forgets one character of P-9 fails, also if only private messages have it.
