@@ -1,8 +1,11 @@
 package chat_test
 
 import (
+	"context"
+	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -86,6 +89,39 @@ func TestStrangerIsNotTheSilentClient(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}
 	if r := runAlone(t, "users-gone-without-a-line", opts); r.Status != conform.Passed {
 		t.Errorf("%s: %s; expected %s", r.Status, r.Message, r.Expected)
+	}
+}
+
+// heldConn holds back its first line until the second one is sent.
+type heldConn struct {
+	net.Conn
+	held []byte
+	over bool
+}
+
+func (c *heldConn) Write(p []byte) (int, error) {
+	if !c.over {
+		c.held, c.over = slices.Clone(p), true
+		return len(p), nil
+	}
+	_, err := c.Conn.Write(append(c.held, p...))
+	c.held = nil
+	return len(p), err
+}
+
+// A pause may end just when the checker asks whether the server still answers.
+func TestLateAnswerProvesNoLimitOfConnections(t *testing.T) {
+	var dials atomic.Int32
+	opts := conform.Options{Address: parley(t, block), Timeout: time.Second, Once: true}
+	opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if dials.Add(1) == 3 {
+			return &heldConn{Conn: conn}, err
+		}
+		return conn, err
+	}
+	if r := runAlone(t, "many-connections", opts); r.Kind == conform.MissingLine && r.Cause != "" {
+		t.Errorf("it names the cause %q, so nothing repeats the check", r.Cause)
 	}
 }
 

@@ -318,6 +318,9 @@ func manyConnections(t *conform.ServerT) {
 		p.Expect(conform.Want{
 			Says: fmt.Sprintf("the answer to %s, for each of %d", conform.Quote(fence.Command+"\n"), many), Is: fence.Is,
 			WhyNone: func(string) string {
+				if _, late := p.Line(conform.Silence); late { // the others are still there, so they were not the reason
+					return ""
+				}
 				t.Note("Nothing comes. All other clients disconnect.")
 				for _, other := range peers {
 					if other != p {
