@@ -63,6 +63,7 @@ type Result struct {
 	byHand     bool   // a person operates the program
 	wasBusy    bool   // the machine, during the check
 	used       bool   // an earlier check has used the same start of the server program
+	afresh     bool   // the check has run a second time, on a fresh server
 }
 
 // Report is the result of a run. Its results are in the order of the checks.

@@ -103,11 +103,12 @@ func (r *Result) remarkOn(first *Result) {
 }
 
 // ruleOutPause repeats a check if one pause of the whole server explains its result. That is so for
-// a timeout with a cause, and for a skip after the check has begun. If the check does not pass
-// then, later ones get no such repeat, because a slow server would run out of time.
+// a timeout, and for a skip after the check has begun, unless that was a repeat already. A slow server
+// would run out of time, so this stops after half of the limit, or when a repeat does not pass.
 func (r *run) ruleOutPause(first *Result) Result {
-	skipped := first.isHindered() && first.Token != "" && r.opts.Server == nil // else tryFairly has repeated it
-	timedOut := first.Kind == Timeout && first.Cause != ""
+	skipped := first.isHindered() && first.Token != "" && !first.afresh
+	timedOut := first.Kind == Timeout && (first.Cause != "" || r.opts.Server != nil && !first.afresh) // else oneAlone has repeated it
+	r.stalls = r.stalls || r.opts.Limit > 0 && r.clock.look() > r.opts.Limit/2
 	if first.Check.TestServer == nil || !skipped && !timedOut || r.stalls || r.opts.Once || r.isOver() {
 		return *first
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"parley/internal/conform"
 )
@@ -171,6 +172,37 @@ func TestOnePauseSkipsNothing(t *testing.T) {
 	})
 	c.Phase = conform.Alone
 	if r := run(t, serve(t, polite(nil)), c).Results[0]; r.Status != conform.Remark {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// A slow server needs the rest of the limit for its verdict.
+func TestNoTimeToRuleOutAPause(t *testing.T) {
+	const limit = 2 * time.Second
+	runs := 0
+	c := check("waits", func(t *conform.ServerT) {
+		runs++
+		t.Let(limit * 6 / 10)
+		t.FailBecause("it waits for a silent client", conform.Timeout, "an answer", "it came late")
+	})
+	c.Phase = conform.Last
+	if runWith(t.Context(), t, conform.Options{Address: serve(t, polite(nil)), Limit: limit}, c); runs > 1 {
+		t.Errorf("%d runs", runs)
+	}
+}
+
+// After a failure, the next check has a fresh server. It still gets a second chance if it has waited in vain.
+func TestOnePauseOfAFreshServer(t *testing.T) {
+	program := newFake(t, nil)
+	program.slow = -1
+	runs := 0
+	c := check("waits", func(t *conform.ServerT) {
+		if runs++; runs == 1 {
+			t.Fail(conform.Timeout, "an answer", "none came")
+		}
+	})
+	c.Phase = conform.Last
+	if r := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, c).Results[0]; r.Status != conform.Remark {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

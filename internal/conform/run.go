@@ -211,6 +211,7 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	if r.alone && result.used && (result.isUnexplained() || result.isHindered()) { // an earlier check may be the reason
 		r.checkAlive(slices.Compact([]string{c.ID, r.latest})) // a new start would hide that the program has ended
 		result = r.try(c, stream+" afresh")
+		result.afresh = true
 		r.frail = r.frail || result.isRight()
 	}
 	for n := 1; n < attempts && c.TestClient != nil && result.wasBusy && !result.byHand && result.isUnexplained(); n++ {
