@@ -54,3 +54,22 @@ func TestLateStepOfSmoothScroll(t *testing.T) {
 		}
 	}
 }
+
+// TestSmoothScrollEndsShort does what Chromium does if messages arrive before a smooth scroll has
+// reached the end: it stops at the old end.
+func TestSmoothScrollEndsShort(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.reader(), s.dial()
+	tb.run(`{
+		const log = document.querySelector("#log"), now = performance.now();
+		performance.now = () => now; // the scroll lasts as long as the test
+		window.oldEnd = log.scrollHeight - log.clientHeight;
+		log.dispatchEvent(new KeyboardEvent("keydown", { key: "PageDown" }));
+	}`)
+	c.lines(100, 103)
+	tb.waitText("line 102")
+	tb.run(`document.querySelector("#log").scrollTop = oldEnd`)
+	if tb.do(twoFrames); !get[bool](tb, following) {
+		t.Error("the log does not follow")
+	}
+}

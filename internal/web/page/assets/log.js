@@ -137,6 +137,7 @@ export class LogView {
   }
 
   #resized() {
+    if (this.#scroll.following) this.#position = null;
     this.#restorePosition();
     this.#follow();
   }

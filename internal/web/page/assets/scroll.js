@@ -31,6 +31,8 @@ export class Scroll {
   #distance = 0;
   /** The time until which a smooth scroll downwards may run. */
   #downUntil = 0;
+  /** How far the end has moved away since that scroll began. */
+  #grown = 0;
 
   /**
    * @param {HTMLElement} box
@@ -68,6 +70,7 @@ export class Scroll {
   /** @param {boolean} down does the user's latest input scroll downwards? */
   #steered(down) {
     this.#downUntil = down ? performance.now() + smooth : 0;
+    this.#grown = 0;
   }
 
   /** Finds out why the position has changed, and calls the listener. */
@@ -76,8 +79,11 @@ export class Scroll {
     const { scrollTop, clientHeight, scrollHeight } = this.#box;
     if (scrollTop === top) return;
     if (clientHeight !== height || scrollHeight !== content) return this.#listener.resized();
-    // A smooth scroll aims at the end that it began with. After a new message, it pulls the box up.
-    if (this.following && performance.now() < this.#downUntil) return this.#listener.resized();
+    // A smooth scroll aims at the end that it began with. After a new message, it pulls the box up or stops short.
+    if (performance.now() < this.#downUntil) {
+      this.following ||= scrollTop > top && this.#grown > 0 && this.#below() < this.#grown + nearEnd;
+      if (this.following) return this.#listener.resized();
+    }
     this.accept();
     this.#listener.scrolled();
   }
@@ -95,6 +101,8 @@ export class Scroll {
 
   /** After a change of the layout: scrolls to the end if the user was there. */
   follow() {
+    const { top, height, content } = this.#last;
+    this.#grown += this.#below() - (content - top - height);
     if (this.following) {
       this.#box.scrollTop = this.#box.scrollHeight;
       this.#box.scrollTop -= this.#distance;
