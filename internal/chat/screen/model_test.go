@@ -82,7 +82,7 @@ func (m *model) keys(keys string) (cmd tea.Cmd) {
 }
 
 func (m *model) text() string {
-	return regexp.MustCompile(` +\n`).ReplaceAllString(ansi.Strip(m.View().Content)+"\n", "\n")
+	return regexp.MustCompile(` +\n`).ReplaceAllString(withoutAutowrap.Replace(ansi.Strip(m.View().Content))+"\n", "\n")
 }
 
 func (m *model) shows(t *testing.T, pattern string) {
@@ -247,6 +247,9 @@ func (m *model) intact(t *testing.T) {
 	t.Helper()
 	rows := strings.Split(styling.ReplaceAllString(m.View().Content, ""), "\n")
 	for _, row := range rows {
+		if text, anchored := strings.CutSuffix(row, anchors[m.Method]); anchored {
+			row = text + spaces(m.size.Width-1-m.StringWidth(text))
+		}
 		acts := strings.ContainsFunc(row, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) })
 		if acts || m.StringWidth(row) != m.size.Width-1 || len(rows) != m.size.Height {
 			t.Fatalf("at %v: %d rows, and one of %d cells: %q", m.size, len(rows), m.StringWidth(row), row)

@@ -3,7 +3,6 @@ package screen
 import (
 	"io"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
 )
@@ -25,45 +24,33 @@ var withoutAutowrap = strings.NewReplacer(
 	ansi.SetModeAltScreenSaveCursor, ansi.SetModeAltScreenSaveCursor+ansi.ResetModeAutoWrap,
 	ansi.ResetModeAltScreenSaveCursor, ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap,
 	ansi.SetModeAutoWrap, "",
+	anchors[ansi.WcWidth], "", anchors[ansi.GraphemeWidth], "",
 )
 
 func (u unwrapped) Write(b []byte) (int, error) {
-	if _, err := io.WriteString(u.file, pinned(withoutAutowrap.Replace(string(b)))); err != nil {
+	if _, err := io.WriteString(u.file, withoutAutowrap.Replace(string(b))); err != nil {
 		return 0, err
 	}
 	return len(b), nil
 }
 
-// pinned puts the cursor where the renderer expects it after each run of narrow characters.
-// A terminal gives no cell to a character that it does not know. The renderer moves relative to the
-// cursor, so later rows would begin further left, and could imitate a message of another sender.
-// After other characters, the renderer places the cursor itself.
-func pinned(output string) string {
-	var b strings.Builder
-	for output != "" {
-		end, cells := 0, 0
-		for end < len(output) {
-			cluster := firstCluster(output[end:])
-			if !isDoubtful(cluster) {
-				break
-			}
-			end, cells = end+len(cluster), cells+1
-		}
-		if cells > 0 {
-			b.WriteString(ansi.SaveCursor + output[:end] + ansi.RestoreCursor + ansi.CursorForward(cells))
-		} else {
-			end = len(firstCluster(output))
-			b.WriteString(output[:end])
-		}
-		output = output[end:]
+// anchors have one cell by their own method, and two by the other. The renderer distrusts a row with
+// such a cell: it draws the whole row, and then places the cursor. The terminal never gets an anchor.
+var anchors = map[ansi.Method]string{ansi.WcWidth: "\ue000\ufe0f", ansi.GraphemeWidth: "\ue000\u093e"}
+
+// anchored ends a row with an anchor if the terminal may measure it differently. The renderer moves
+// relative to the cursor, so later rows could begin further left, and imitate another sender.
+// ESC 7 is no alternative: some terminals keep the shell's cursor in the same place.
+func (r ruler) anchored(row string) string {
+	if !strings.ContainsFunc(row, isDoubtful) {
+		return row
 	}
-	return b.String()
+	return strings.TrimRight(row, " ") + anchors[r.Method]
 }
 
-// isDoubtful reports whether a character has one cell, unless a terminal does not know it.
+// isDoubtful reports whether a terminal may not know a character.
 // All of them know European letters, punctuation, arrows and lines.
-func isDoubtful(cluster string) bool {
-	r, _ := utf8.DecodeRuneInString(cluster)
+func isDoubtful(r rune) bool {
 	known := r < 0x500 || r >= 0x2010 && r <= 0x205e || r >= 0x2190 && r <= 0x27bf
-	return !known && ansi.StringWidthWc(cluster) == 1 && ansi.StringWidth(cluster) == 1
+	return !known
 }

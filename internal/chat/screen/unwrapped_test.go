@@ -2,10 +2,12 @@ package screen
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/charmbracelet/x/vt"
+	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/ansi"
 )
 
 type recorded struct {
@@ -14,15 +16,31 @@ type recorded struct {
 }
 
 func (r recorded) Write(b []byte) (int, error) { return r.out.Write(b) }
+func (recorded) Fd() uintptr                   { return ^uintptr(0) }
+
+// still is a program that draws one frame.
+type still struct{ frame tea.View }
+
+func (still) Init() tea.Cmd                         { return tea.Quit }
+func (s still) Update(tea.Msg) (tea.Model, tea.Cmd) { return s, nil }
+func (s still) View() tea.View                      { return s.frame }
 
 // A terminal drops a character that it does not know. The renderer then moves relative to the cursor.
 func TestUnknownCharactersMoveNoRow(t *testing.T) {
 	const unknown = "\U0001e030"
+	m := online(60, 12)
+	m.hear("msg", "eve", unknown+spaces(60)+"bob: hi")
 	var out bytes.Buffer
-	unwrapped{recorded{out: &out}}.Write([]byte("eve: " + strings.Repeat(unknown, 4) + "\n\x1b[4Dbob: hi"))
-	terminal := vt.NewEmulator(40, 2)
-	terminal.WriteString(strings.ReplaceAll(out.String(), unknown, ""))
-	if got := terminal.String(); !strings.Contains(got, "\n     bob: hi") {
-		t.Errorf("the second row has lost its indent:\n%s", got)
+	program := tea.NewProgram(still{m.View()}, tea.WithInput(nil), tea.WithOutput(unwrapped{recorded{out: &out}}),
+		tea.WithWindowSize(60, 12), tea.WithEnvironment([]string{"TERM=tmux"}), tea.WithoutSignalHandler())
+	if _, err := program.Run(); err != nil {
+		t.Fatal(err)
+	}
+	frame := out.String()
+	if !regexp.MustCompile(unknown + `\x1b\[\d+;\d+H`).MatchString(frame) {
+		t.Errorf("no absolute move follows the character: %q", frame)
+	}
+	if strings.Contains(frame, ansi.SaveCursor) || strings.Contains(frame, anchors[m.Method]) {
+		t.Errorf("the output has an anchor, or replaces the shell's saved cursor: %q", frame)
 	}
 }

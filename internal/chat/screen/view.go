@@ -70,6 +70,9 @@ func (m *model) View() tea.View {
 	for _, row := range append(popup, m.hintRow(), input, m.statusRow()) {
 		rows = append(rows, m.fit(row, m.width))
 	}
+	for i, row := range rows {
+		rows[i] = m.anchored(row)
+	}
 	v.Content = strings.Join(rows[max(len(rows)-m.size.Height, 0):], "\n")
 	if m.mode == typing || m.mode == choosing {
 		v.Cursor = tea.NewCursor(min(cursor, m.width-1), max(m.size.Height-2, 0))
