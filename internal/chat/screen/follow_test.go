@@ -40,3 +40,19 @@ func TestOtherConversationFollowsAfterResize(t *testing.T) {
 	m.hearLines(20, 60)
 	m.shows(t, "line 59 ")
 }
+
+func TestCommandMakesNoPageSkipMessages(t *testing.T) {
+	m := online(80, 24)
+	m.hearLines(0, 60)
+	m.keys("/msg bob a long draft")
+	seen := m.text()
+	for range 4 {
+		m.keys("<pgup>")
+		seen += m.text()
+	}
+	for i := range 60 {
+		if !strings.Contains(seen, fmt.Sprintf("line %d ", i)) {
+			t.Errorf("no page shows line %d", i)
+		}
+	}
+}

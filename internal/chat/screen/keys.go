@@ -211,7 +211,7 @@ func (m *model) focused() *pane {
 	return &m.tab().pane
 }
 
-func (m *model) page() int { return max(m.bodyHeight-1, 1) }
+func (m *model) page() int { return max(m.paneHeight-1, 1) }
 
 // scroll moves a pane, and fetches older messages before the user reaches the oldest.
 func (m *model) scroll(p *pane, rows int) {

@@ -72,7 +72,7 @@ func (m *model) tabOf(conv *chat.Conversation) *tab {
 		t = &tab{marker: noMarker, pane: pane{span: conv.Span, rows: m.entryRows}}
 		m.tabs[conv] = t
 	}
-	t.height = m.bodyHeight
+	t.height = m.paneHeight
 	return t
 }
 

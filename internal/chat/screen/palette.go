@@ -81,7 +81,7 @@ func (m *model) paletteRows(query string) []string {
 	if line := found[chosen].Line(args); line != "" {
 		title = m.quiet.of("sends ") + m.clean(line) + "⏎"
 	}
-	height := max(min(len(found), paletteHeight, m.bodyHeight-1), 1)
+	height := m.listedOf(len(found))
 	rows := []string{m.rule(title, m.quiet.of(chat.If(height < len(found), chat.Count(len(found), "command"))), m.width)}
 	first := max(chosen-height+1, 0)
 	for i, cmd := range found[first : first+height] {
@@ -93,4 +93,18 @@ func (m *model) paletteRows(query string) []string {
 		}
 	}
 	return rows
+}
+
+// listedOf returns how many of n commands fit into the palette.
+func (m *model) listedOf(n int) int { return max(min(n, paletteHeight, m.bodyHeight-1), 1) }
+
+// hintsHeight counts the rows of the hints for a typed command. To draw them takes too long for each key.
+func (m *model) hintsHeight() int {
+	const enough = 100 // bytes that decide which commands match
+	if input := chat.Clip(m.tab().input.text(), enough); m.mode == typing && chat.IsCommand(input) {
+		if found, _ := m.matches(input); len(found) > 0 {
+			return 1 + m.listedOf(len(found))
+		}
+	}
+	return 0
 }

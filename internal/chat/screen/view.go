@@ -25,7 +25,7 @@ const (
 
 // layout is the sizes of the parts of the screen. A hidden part has the width 0.
 type layout struct {
-	width, bodyHeight                            int
+	width, bodyHeight, paneHeight                int
 	listWidth, chatWidth, peopleWidth, wireWidth int
 }
 
@@ -49,7 +49,9 @@ func (m *model) arrange() {
 	case !m.bare && columns >= besideFrom:
 		l.peopleWidth = take(sideWidth)
 	}
-	m.layout, m.wire.height = l, l.bodyHeight
+	m.layout = l
+	m.paneHeight = max(l.bodyHeight-m.hintsHeight(), 1) // the hints for a command must cover no messages
+	m.wire.height = m.paneHeight
 }
 
 // View implements [tea.Model].
@@ -166,9 +168,6 @@ func (m *model) chatColumn() (title string, rows []string) {
 		title += m.quiet.of(" private")
 	}
 	rows, _ = m.tab().visible()
-	if m.mode == typing && !m.tab().held { // the hints for a command must not cover the newest messages
-		rows = rows[min(max(len(rows)+len(m.popup())-m.bodyHeight, 0), len(rows)):]
-	}
 	return title + m.unreadElsewhere(), rows
 }
 
