@@ -57,7 +57,7 @@ func Numbers() []Number {
 			[]string{"64 KiB", "1 MiB", "10 s", "128 KiB", "3", "3 s", "1 KiB", "256 KiB", "32 KiB", "64 MiB", "15 s", "1 s"},
 			[]string{"silent-reader-stalls-nobody", "silent-reader-disconnected", "late-reader-loses-nothing", "outbox-limit", "write-timeout", "sum-write-timeout"},
 			"The checks send 8 MiB, not 64. They accept 0.75 to 1.5 MiB for 1 MiB, and 9.5 to 15 s for 10 s (more if the server is slow). " +
-				"A warm-up server may take 20 s to close. " +
+				"The 10 s are checked only in sync mode. A warm-up server may take 20 s to close. " +
 				"Buffers on the way hide 64 KiB and 128 KiB, and whether each taken byte restarts the timeout. " +
 				"Large buffers also hide when `recipient busy` is due. " +
 				"The server's tests cover those, and a congestion.",

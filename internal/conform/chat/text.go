@@ -95,6 +95,7 @@ var text = []*conform.Check{
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
 			replacedInPrivate(t, peers, "\u2028\u2029")
+			replacedInInbox(t, "\u2028\u2029")
 		},
 	},
 	{
@@ -160,6 +161,26 @@ func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...strin
 		if strings.ContainsAny(line, harmful) || strings.HasPrefix(line, "privmsg ") && !strings.Contains(line, "a"+replaced(harmful)+"b") {
 			t.Fail(conform.WrongLine, "a `?` for each of these characters in a private message too", "bob got %s", conform.Quote(line+"\n"))
 		}
+	}
+}
+
+// replacedInInbox fails the check if an inbox has one of the harmful characters. Other checks judge
+// sync mode, and whether the message arrives.
+func replacedInInbox(t *conform.ServerT, harmful string) {
+	if t.Step() < conform.ExtraStep {
+		return
+	}
+	carol, dave := t.Connect("carol"), t.Connect("dave")
+	try := func(p *conform.Peer, command string) {
+		p.Ignore()
+		p.TrySend(command + "\n")
+		p.Line(t.Timeout())
+	}
+	try(carol, "sync")
+	try(dave, "msg "+t.Text("a"+harmful+"b"))
+	try(carol, "inbox")
+	if line, _ := carol.Line(t.Timeout()); strings.ContainsAny(line, harmful) {
+		t.Fail(conform.WrongLine, "a `?` for each of these characters in an inbox too", "carol got %s", conform.Quote(line+"\n"))
 	}
 }
 

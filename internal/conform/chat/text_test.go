@@ -73,6 +73,7 @@ func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 		{"text-control", "msg ", "\x0e"},
 		{"text-control", "privmsg ", "\u0085"},
 		{"text-line-separators", "privmsg ", "\u2029"},
+		{"text-line-separators", "msg a\u2028\u2029", "\u2028"}, // the message for an inbox
 	} {
 		opts := conform.Options{Address: address, Dialect: conform.DialectParley, Once: true}
 		opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
