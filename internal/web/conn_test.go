@@ -141,7 +141,7 @@ func TestCloseFrameBehindAWriteOfTLS(t *testing.T) {
 		_, _ = io.WriteString(browser, "\x88\x82\x00\x00\x00\x00\x0f\xa0")
 		synctest.Wait()
 		go c.Close()
-		time.Sleep(closeWithin * 3 / 4) // a slow link
+		time.Sleep(closeWithin * 3 / 4) //nolint:forbidigo // a slow link, in a synctest bubble
 		if got, err := io.ReadAll(browser); string(got) != "\x81\x07a line\n\x88\x02\x0f\xa0" {
 			t.Errorf("got %q, %v; want the line and the code 4000", got, err)
 		}
