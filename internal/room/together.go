@@ -51,7 +51,7 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 	case a.Kind == session.Leave:
 		if m.away++; m.State() >= session.Draining {
 			r.drop(m)
-		} else if m.Pending() == session.Switch { // no message follows, in either mode
+		} else if m.Pending() == session.Switch && m.InSync() { // nobody will read that inbox
 			m.unsettle()
 			m.knowsMessages = false
 			m.giveUp()

@@ -70,6 +70,9 @@ func (s *Session) Init(now time.Time, room Room, opts *Options, stats *Stats) {
 // Name returns the peer's present or last name.
 func (s *Session) Name() string { return s.name }
 
+// InSync reports whether messages go to the inbox (P-41).
+func (s *Session) InSync() bool { return s.inSync }
+
 // Deliver queues a block, or stores it in the inbox. Blocks arrive in the order of
 // P-81.
 func (s *Session) Deliver(now time.Time, b *hub.Block) {
@@ -169,10 +172,11 @@ func (s *Session) onlyQueries() bool {
 	}
 }
 
-// Stop is [Life.Stop]. It cancels a request that has no effect but its reply.
+// Stop is [Life.Stop]. It cancels a request that has no effect but its reply. A change of the mode
+// goes on, because clients send their messages right behind it.
 func (s *Session) Stop(now time.Time, r Reason) {
 	s.Life.Stop(now, r)
-	if s.state == Asking && s.asked.idle() {
+	if s.state == Asking && s.asked.idle() && s.asked.Kind != Switch {
 		s.Drain(now, r)
 	}
 }
