@@ -179,7 +179,8 @@ func replacedInInbox(t *conform.ServerT, harmful string) {
 	try(carol, "sync")
 	try(dave, "msg "+t.Text("a"+harmful+"b"))
 	try(carol, "inbox")
-	if line, _ := carol.Line(t.Timeout()); strings.ContainsAny(line, harmful) {
+	line, _ := carol.Line(t.Timeout())
+	if strings.ContainsAny(line, harmful) || strings.HasPrefix(line, "msg ") && !strings.Contains(line, "a"+replaced(harmful)+"b") {
 		t.Fail(conform.WrongLine, "a `?` for each of these characters in an inbox too", "carol got %s", conform.Quote(line+"\n"))
 	}
 }
