@@ -3,6 +3,7 @@ package screen
 import (
 	"io"
 	"strings"
+	"unicode"
 
 	"github.com/charmbracelet/x/ansi"
 )
@@ -40,6 +41,7 @@ var anchors = map[ansi.Method]string{ansi.WcWidth: "\ue000\ufe0f", ansi.Grapheme
 
 // anchored ends a row with an anchor if the terminal may measure it differently. The renderer moves
 // relative to the cursor, so later rows could begin further left, and imitate another sender.
+// It would also leave the end of a wider text in the next sender's row.
 // ESC 7 is no alternative: some terminals keep the shell's cursor in the same place.
 func (r ruler) anchored(row string) string {
 	if !strings.ContainsFunc(row, isDoubtful) {
@@ -48,9 +50,17 @@ func (r ruler) anchored(row string) string {
 	return strings.TrimRight(row, " ") + anchors[r.Method]
 }
 
-// isDoubtful reports whether a terminal may not know a character.
-// All of them know European letters, punctuation, arrows and lines.
-func isDoubtful(r rune) bool {
-	known := r < 0x500 || r >= 0x2010 && r <= 0x205e || r >= 0x2190 && r <= 0x27bf
-	return !known
-}
+// known has characters on whose width terminals agree. Each frame draws the rows with other ones again.
+var known = &unicode.RangeTable{R16: []unicode.Range16{
+	{Lo: 0x0000, Hi: 0x0482, Stride: 1}, // Latin, Greek, Cyrillic
+	{Lo: 0x048a, Hi: 0x04ff, Stride: 1}, // Cyrillic
+	{Lo: 0x05d0, Hi: 0x05ea, Stride: 1}, // Hebrew
+	{Lo: 0x061f, Hi: 0x0652, Stride: 1}, // Arabic
+	{Lo: 0x0660, Hi: 0x06d5, Stride: 1}, // Arabic
+	{Lo: 0x0e01, Hi: 0x0e5b, Stride: 1}, // Thai
+	{Lo: 0x1e00, Hi: 0x1fff, Stride: 1}, // Vietnamese, Greek
+	{Lo: 0x2010, Hi: 0x205e, Stride: 1}, // punctuation
+	{Lo: 0x2190, Hi: 0x25ff, Stride: 1}, // arrows, lines, shapes
+}}
+
+func isDoubtful(r rune) bool { return !unicode.Is(known, r) }

@@ -25,9 +25,15 @@ func (still) Init() tea.Cmd                         { return tea.Quit }
 func (s still) Update(tea.Msg) (tea.Model, tea.Cmd) { return s, nil }
 func (s still) View() tea.View                      { return s.frame }
 
-// A terminal drops a character that it does not know. The renderer then moves relative to the cursor.
+// tmux 3.3 gives no cell to the first character, and tmux 3.6 gives two to the others.
 func TestUnknownCharactersMoveNoRow(t *testing.T) {
-	const unknown = "\U0001e030"
+	for _, unknown := range []string{"\U0001e030", "\u270c", "a\u0cf3"} {
+		isAnchored(t, unknown)
+	}
+}
+
+func isAnchored(t *testing.T, unknown string) {
+	t.Helper()
 	m := online(60, 12)
 	m.hear("msg", "eve", unknown+spaces(60)+"bob: hi")
 	var out bytes.Buffer
