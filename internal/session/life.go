@@ -117,7 +117,7 @@ func (l *Life) Reads() bool {
 	case Open, Lingering:
 		return true
 	case Asking:
-		return !l.eof && len(l.lines.Rest()) < maxAhead
+		return !l.eof && !l.stopping && len(l.lines.Rest()) < maxAhead
 	default:
 		return l.broken && !l.eof && l.state < Gone
 	}

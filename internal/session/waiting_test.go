@@ -428,3 +428,16 @@ func TestEndBehindTheDisk(t *testing.T) {
 		t.Errorf("it can send %q", got)
 	}
 }
+
+// A sender that goes on must not prolong a stop: the other members have left already.
+//
+// Rules: P-73
+func TestStopReadsNoMore(t *testing.T) {
+	r := newRoom(t)
+	p := r.join()
+	r.later(session.Publish)
+	p.expect("msg one\n")
+	if p.Stop(r.now, session.Stopping); p.State() != session.Asking || p.Reads() {
+		t.Errorf("state %v, reads: %v; want it to wait without reading", p.State(), p.Reads())
+	}
+}
