@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# bench.sh [TIME]: runs each benchmark for TIME (100ms), and compares its allocations with ci/allocs.txt.
+# bench.sh [TIME]: runs each benchmark for TIME, and compares its allocations with ci/allocs.txt.
+# The default is a count: in a fixed time, a busy machine may run only the first operation, which allocates more.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-time=${1:-100ms}
+time=${1:-1000x}
 
 mkdir -p build
 go test -run '^$' -bench . -benchmem -benchtime "$time" $(ci/having.sh Benchmark) >build/bench.txt || { cat build/bench.txt; exit 1; }
