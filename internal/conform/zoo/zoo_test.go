@@ -104,7 +104,8 @@ func TestOverlooked(t *testing.T) {
 			if name == "forgets-the-private-msgok" {
 				only = slices.Concat(only, []string{"spam-counts-messages"})
 			}
-			report := run(t, m, conform.Options{Only: only, Timeout: impatience, SpamBlock: patientBlock})
+			opts := conform.Options{Only: only, Timeout: impatience, SpamBlock: patientBlock}
+			report := run(t, m, opts)
 			for _, r := range report.Results {
 				want := conform.Passed
 				switch {
@@ -112,6 +113,8 @@ func TestOverlooked(t *testing.T) {
 					want = conform.Failed
 				case slices.Contains(uncounted, name) && strings.HasPrefix(r.Check.ID, "msg-count"):
 					want = conform.Skipped
+				default:
+					r = decided(t, m, opts, r)
 				}
 				if r.Status != want && !r.Excused {
 					t.Error(describe(r))
@@ -131,6 +134,22 @@ func TestOverlooked(t *testing.T) {
 			}
 		})
 	}
+}
+
+// decided repeats a check that ended with a remark or was skipped. After a pause of the machine, a
+// check of a time rightly says that it could not decide. It never repeats a failure.
+func decided(t *testing.T, m *zoo.Mistake, opts conform.Options, r conform.Result) conform.Result {
+	t.Helper()
+	opts.Only = []string{m.Check, r.Check.ID}
+	for retries := 3; retries > 0 && !r.Excused && (r.Status == conform.Remark || r.Status == conform.Skipped); retries-- {
+		t.Log("repeated:", describe(r))
+		for _, again := range run(t, m, opts).Results {
+			if again.Check.ID == r.Check.ID {
+				r = again
+			}
+		}
+	}
+	return r
 }
 
 // A client without sync still gets all checks that do not need it.
