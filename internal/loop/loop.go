@@ -101,7 +101,7 @@ type Loop struct {
 	check  time.Time // when to search for vanished peers
 	timers timers
 	ready  []*Conn // may have input
-	spoke  []*Conn // were read from in this round
+	spoke  []*Conn // were read from, answered or refused in this round
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
 	heard  int     // bytes of the public messages that took effect in this sweep
