@@ -108,26 +108,24 @@ func TestLeaveWhileTheModeWaits(t *testing.T) {
 	}
 }
 
-// Neither a half-close nor a stop ends the wait of sync: messages, and the lines behind it, still count.
+// A half-close does not end the wait of sync: messages, and the lines behind it, still count.
 //
-// Rules: P-10, P-42, P-73
+// Rules: P-10, P-42
 func TestSyncOutlastsTheEnd(t *testing.T) {
-	for name, end := range map[string]func(*room.Member){"EOF": func(m *room.Member) { m.EOF(time.Now()) }, "stop": (*room.Member).Stop} {
-		var m room.Member
-		var posted []func()
-		n, out := new(nodes), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
-		opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
-		m.Join(room.NewTogether(out, n, nil), conn{}, opts, new(session.Stats))
-		m.Receive(time.Now(), []byte("sync\n"))
-		end(&m)
-		for _, f := range posted {
-			f()
-		}
-		m.Deliver(hub.NewBlock([]byte("msg bob hi\n"), 1))
-		n.replies[0]()
-		if got, want := output(&m), "msg bob hi\nmodeok\n"; got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
-		}
+	var m room.Member
+	var posted []func()
+	n, out := new(nodes), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+	m.Join(room.NewTogether(out, n, nil), conn{}, opts, new(session.Stats))
+	m.Receive(time.Now(), []byte("sync\n"))
+	m.EOF(time.Now())
+	for _, f := range posted {
+		f()
+	}
+	m.Deliver(hub.NewBlock([]byte("msg bob hi\n"), 1))
+	n.replies[0]()
+	if got, want := output(&m), "msg bob hi\nmodeok\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -357,8 +357,8 @@ func (s *Server) Ping() { s.loop.Do(func() {}) }
 // partTime is how long a stopping server waits for the disk or for other nodes.
 const partTime = 3 * time.Second
 
-// Shutdown stops the server in order (P-73). It refuses new connections, answers all
-// lines that were read, sends all output, and then ends the streams. If ctx ends first,
+// Shutdown stops the server in order (P-73). It refuses new connections, handles no
+// further line, sends all output, and then ends the streams. If ctx ends first,
 // Shutdown disconnects the rest and returns the error of ctx.
 func (s *Server) Shutdown(ctx context.Context) error {
 	defer s.closeServices(nil) // the administrator can watch the stop to its end

@@ -345,13 +345,9 @@ func (s *Session) stamp(time.Time, proto.Command) Answer {
 
 // settle serves inbox, history and search. Their answers must contain every message
 // that anybody has had an answer for (P-84).
-func (s *Session) settle(now time.Time, c proto.Command) Answer {
-	switch {
-	case c.Verb == proto.Search && !s.opts.CanSearch:
+func (s *Session) settle(_ time.Time, c proto.Command) Answer {
+	if c.Verb == proto.Search && !s.opts.CanSearch {
 		return say(proto.CmdUnsupported)
-	case c.Verb != proto.Inbox && s.stopping:
-		s.Drain(now, Left)
-		return Answer{}
 	}
 	return ask(Ask{Kind: Settle, Verb: c.Verb, Page: c.Page, Words: bytes.Clone(c.Text)})
 }

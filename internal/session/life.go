@@ -137,7 +137,7 @@ func (l *Life) Receive(now time.Time, b []byte) {
 
 // feed passes bytes to the splitter. It reports false if the state discards them.
 func (l *Life) feed(now time.Time, b []byte) bool {
-	if l.state >= Draining || l.eof {
+	if l.state >= Draining || l.eof || l.stopping {
 		return false
 	}
 	l.listen(now)
@@ -215,15 +215,15 @@ func (l *Life) drop() {
 	l.wrote = time.Time{}
 }
 
-// Stop ends the session in order: it answers the lines that were read, and sends the
-// output. It cancels requests that have no effect except their answer.
+// Stop ends the session in order. Lines that wait have no effect, because a message would miss the
+// members that have left (P-73). Only a request that has an effect still gets its answer.
 func (l *Life) Stop(now time.Time, r Reason) {
 	if l.state >= Draining || l.stopping {
 		return
 	}
 	l.stopping = true
 	l.end(r)
-	if l.state == Open && len(l.Waiting()) == 0 {
+	if l.lines.Drop(); l.state != Asking || l.idle {
 		l.Drain(now, r)
 	}
 }

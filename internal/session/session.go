@@ -172,15 +172,6 @@ func (s *Session) onlyQueries() bool {
 	}
 }
 
-// Stop is [Life.Stop]. It cancels a request that has no effect but its reply. A change of the mode
-// goes on, because clients send their messages right behind it.
-func (s *Session) Stop(now time.Time, r Reason) {
-	s.Life.Stop(now, r)
-	if s.state == Asking && s.asked.idle() && s.asked.Kind != Switch {
-		s.Drain(now, r)
-	}
-}
-
 // Release frees the input and the inbox of a session that has ended. A room may still hold it until
 // the cluster answers, but its memory counts nowhere then (P-74).
 func (s *Session) Release() {

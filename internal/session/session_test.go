@@ -178,7 +178,7 @@ func TestCommandsWaitForTheirAnswersToBeTaken(t *testing.T) {
 	greedy.timeout(time.Hour)
 }
 
-// Before the end, lines that were read are answered, and the output is sent.
+// Before the end, the output is sent.
 //
 // Rules: P-73
 func TestStop(t *testing.T) {
@@ -196,7 +196,7 @@ func TestStop(t *testing.T) {
 	p.ends(session.Gone, session.Stopping)
 }
 
-// A stop waits for commands that have an effect, and for no others.
+// A stop waits for the answer to a command whose effect is on its way.
 //
 // Rules: P-73
 func TestStopWhileAsking(t *testing.T) {
@@ -213,21 +213,28 @@ func TestStopWhileAsking(t *testing.T) {
 	p.ends(session.Lingering, session.Stopping)
 }
 
-// While the server stops, a peer that does not read is not answered without bound.
+// Lines that wait have no effect after a stop. A message would get msgok, but miss the members that have left.
 //
-// Rules: P-71
-func TestStopChangesNoLimit(t *testing.T) {
-	r := newRoom(t)
-	greedy := r.join()
-	greedy.send(strings.Repeat("help\n", 10_000) + "login greedy\n")
-	greedy.Stop(r.now, session.Stopping)
-	if queued := greedy.Queued(); queued > 100<<10 || greedy.State() != session.Full {
-		t.Errorf("%d bytes wait in state %d", queued, greedy.State())
+// Rules: P-73
+func TestStopDropsWaitingLines(t *testing.T) {
+	for name, lines := range map[string]string{
+		"a full outbox": strings.Repeat("help\n", 10_000), "a request": "login bob\n", "a change of the mode": "sync\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRoom(t)
+			p := r.join()
+			r.later(session.Rename, session.Switch)
+			p.send(lines + "msg late\n")
+			p.Stop(r.now, session.Stopping)
+			if p.Receive(r.now, []byte("msg later\n")); p.State() == session.Asking {
+				p.replied()
+			}
+			if strings.Contains(p.heard(), "msgok") {
+				t.Error("a message is acknowledged")
+			}
+			p.ends(session.Lingering, session.Stopping)
+		})
 	}
-	if got := greedy.heard(); !strings.HasSuffix(got, "loginok\n") {
-		t.Error("what was read is not answered")
-	}
-	greedy.ends(session.Lingering, session.Stopping)
 }
 
 // A killed session is over, whatever waits.
