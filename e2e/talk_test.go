@@ -75,6 +75,7 @@ func TestKeyboard(t *testing.T) {
 	tb.run(`[...document.querySelectorAll("#people-list button")].find((e) => e.textContent.includes("omar")).focus()`)
 	tb.do(chromedp.KeyEvent(kb.Enter))
 	tb.wait(`document.querySelector("#title").textContent === "omar" && document.querySelector("#hint").textContent.includes("Log in")`)
+	tb.wait(`document.querySelector("#switch-log").textContent === "@omar"`) // a user may be called Everybody
 	tb.do(chromedp.Focus(chromedp.CSS("#show-login")), chromedp.KeyEvent(kb.Enter))
 	tb.wait(`document.activeElement.id === "login-name"`)
 	tb.do(chromedp.KeyEvent("omar" + kb.Enter))

@@ -142,7 +142,7 @@ function draw() {
         : "";
   write(byId("hint"), compose.draw(session.ready && (current === room || me.authorized)) || hint);
   write(byId("switch-conversations"), unread > 0 ? `Chats (${unread})` : "Chats");
-  write(byId("switch-log"), current || "Everybody");
+  write(byId("switch-log"), current ? `@${current}` : "Everybody");
   write(byId("switch-people"), present.length > 0 ? `People ${present.length}` : "People");
   wire.draw();
   if (now.seconds > 0) tick();
