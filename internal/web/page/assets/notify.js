@@ -95,7 +95,7 @@ export class Notifier {
    * @param {Message} m
    */
   #show(c, m) {
-    const body = ordered(m.text).slice(0, 200).toWellFormed();
+    const body = ordered(m.text.slice(0, 200)).toWellFormed();
     const options = { body, tag: `parley ${this.#chat.me.name} ${c.name}`, renotify: true };
     try {
       const shown = new Notification(m.from, options);

@@ -6,6 +6,7 @@ import { stopTime } from "./fake.js";
 
 test("a mention takes no notification away from private messages", async () => {
   const shown = [];
+  let body = "";
   Object.assign(globalThis, {
     window: globalThis,
     isSecureContext: true,
@@ -15,8 +16,9 @@ test("a mention takes no notification away from private messages", async () => {
     document: { hasFocus: () => false, getElementById: () => ({ addEventListener() {} }) },
     Notification: class {
       static permission = "granted";
-      constructor(from) {
+      constructor(from, options) {
         shown.push(from);
+        body = options.body;
       }
     },
   });
@@ -44,6 +46,11 @@ test("a mention takes no notification away from private messages", async () => {
   for (const from of ["x", "y", "z"]) chat.onunread({ name: from, unread: 1 }, { from, text: "psst" });
   mock.timers.tick(60_000);
   assert.deepEqual(shown, ["bob", "bob", "y", "z"]);
+
+  // A Hebrew letter that a notification does not show permits no changes of direction.
+  chat.onunread({ name: "eve", unread: 1 }, { from: "eve", text: `\u2067evil\u2069${" ".repeat(200)}\u05d0` });
+  mock.timers.tick(60_000);
+  assert.equal(body.trim(), "evil");
 
   // A pause keeps no message in memory that the next round will not show.
   const flood = Array.from({ length: 5 }, (_, i) => {
