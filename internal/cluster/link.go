@@ -145,10 +145,10 @@ func (l *link) attend() error {
 		}
 	})
 	l.follow(Names, 0, l.apply)
+	l.watch() // first, because the answer to a lease may come only when that lease is nearly over
 	if err := l.lease(); err != nil {
 		return err
 	}
-	l.watch()
 	if err := l.settleNames(); err != nil {
 		return err
 	}
@@ -231,11 +231,12 @@ func (l *link) after(wait, next func()) {
 	})
 }
 
-// every calls do after each d, until do fails or the link ends.
+// every calls do once in each d, until do fails or the link ends. The time that do takes counts, or
+// a slow renewal would delay the next one.
 func (l *link) every(d time.Duration, do func() error) {
 	l.running.Go(func() {
-		for l.pause(d) {
-			if do() != nil {
+		for began := time.Now(); l.pause(d - time.Since(began)); {
+			if began = time.Now(); do() != nil {
 				return
 			}
 		}

@@ -212,6 +212,40 @@ func TestLongBacklog(t *testing.T) {
 	})
 }
 
+// A node whose first lease was stored just before an outage must not come back with that old lease.
+//
+// Rules: P-22
+func TestOutageWhileJoining(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChat([]byte{0, 1}) // node one is slow: it gets the answer, but not the entry
+		c.troubled = true
+		c.connect(c.nodes[0])
+		c.users[0].send("login amy")
+		pass(time.Second)
+		cut := func(is bool) func() { return func() { c.nats.change(func() { c.nats.cut["one"] = is }) } }
+		cut(true)()
+		pass(2 * cluster.DefaultGrace)
+		outage := sync.OnceFunc(func() {
+			time.AfterFunc(5*time.Millisecond, cut(true))
+			time.AfterFunc(cluster.DefaultLease-time.Second/2, cut(false))
+		})
+		c.nats.change(func() {
+			c.nats.took = func(e cluster.Entry) {
+				if strings.HasPrefix(e.Key, "lease.one.") {
+					outage()
+				}
+				if e.Deleted && e.Key == "amy" {
+					t.Error("NATS forgets amy")
+				}
+			}
+		})
+		cut(false)()
+		pass(2 * cluster.DefaultLease)
+		c.nats.change(func() { c.nats.took = c.took })
+		c.rest()
+	})
+}
+
 // fail notes the first rule that is broken. The lock is held.
 func (c *chat) fail(rule, format string, args ...any) {
 	if c.broke == nil {
