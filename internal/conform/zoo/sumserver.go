@@ -31,8 +31,9 @@ const (
 // serve answers the requests of one client. An error ends the server.
 func (s sum) serve(conn net.Conn) error {
 	defer hangUp(conn, s.flaws)
-	if tcp, ok := conn.(*net.TCPConn); ok && s.has("sum-write-timeout-of-1-s") {
-		// A busy machine needs 10 s for the sums that fill the usual megabytes, which hides the mistake.
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		// A busy machine needs 10 s for the sums that fill the usual megabytes. Only then would the
+		// write timeout begin, so a right one would seem too long, and a short one right.
 		_ = tcp.SetWriteBuffer(64 << 10)
 	}
 	s.welcome(conn)
