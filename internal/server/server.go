@@ -398,8 +398,8 @@ func (s *Server) Close() {
 
 // wait waits until all sessions and their goroutines have ended.
 func (s *Server) wait() {
+	s.running.Wait() // first, because a guest may still begin a session, which must not happen during a Wait
 	s.open.Wait()
-	s.running.Wait()
 	s.loop.Do(func() {}) // posted functions may still make a member leave
 	s.running.Wait()
 }
