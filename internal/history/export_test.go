@@ -16,6 +16,9 @@ func (l *Log) Pragma(name string) (value string) {
 	return value
 }
 
+// WatchFlood is for the test of that.
+func (l *Log) WatchFlood() (isCalm func() bool) { return l.watchFlood() }
+
 // PruneEvery is for tests of times.
 const PruneEvery = pruneEvery
 

@@ -17,6 +17,11 @@ const (
 	// restPerPage limits what cancelled steps write to about 1 MB a second. Steps that write little
 	// need no rest. It would let the parts pile up that an erase adds.
 	restPerPage = 4 * time.Millisecond
+	// manyParts is more than a merged index has. maxShare is how many steps of a merge follow one
+	// removal at most, and timePerPart how long each may take; see mergeShare.
+	manyParts   = 32
+	maxShare    = 4
+	timePerPart = 2 * time.Millisecond
 )
 
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
@@ -89,6 +94,44 @@ func (l *Log) mayPassMerge() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.queue) > 0 && l.unmerged <= maxUnmerged
+}
+
+// mergeShare follows each [removeSome], which adds a part to the index. It merges while there are many
+// parts and hasTime agrees. The server alone would fall behind, until SQLite merges them within a commit.
+//
+// It cancels a long step, as mergeOrGiveWay does. The limit grows with the parts, or no step would
+// succeed on a busy machine. It ignores errors: a disk that is too full to merge needs the removal most.
+func (f *file) mergeShare(ctx context.Context, hasTime func() bool) {
+	for range maxShare {
+		parts, err := f.countParts(ctx)
+		if err != nil || parts <= manyParts || !hasTime() {
+			return
+		}
+		var pages int
+		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
+			step, cancel := context.WithTimeout(ctx, time.Duration(parts)*timePerPart)
+			defer cancel()
+			pages, err = merge(step, tx)
+			return false, err
+		})
+		if err != nil {
+			time.Sleep(longStep) // or senders would wait for the next removal too
+		}
+		if err != nil || pages < mergePages {
+			return
+		}
+	}
+}
+
+// countParts counts the parts of the index, which FTS5 calls segments. It reads only one row of each.
+func (f *file) countParts(ctx context.Context) (n int, err error) {
+	const count = `WITH RECURSIVE part (id) AS (SELECT min(segid) FROM word_idx UNION ALL
+		SELECT (SELECT min(segid) FROM word_idx WHERE segid > id) FROM part WHERE id NOT NULL)
+		SELECT count(id) FROM part`
+	if err = f.askDisk(ctx); err == nil {
+		err = f.read.QueryRowContext(ctx, count).Scan(&n)
+	}
+	return n, err
 }
 
 // setIndex changes a setting of the index, which stays in the file.

@@ -11,13 +11,15 @@ import (
 	"parley/internal/history"
 )
 
+const endlessMerges = `CREATE TRIGGER endless BEFORE DELETE ON word_data BEGIN
+	SELECT count(*) FROM (WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT i FROM n); END`
+
 // A step of a merge can take seconds, for example after an erase. Neither a sender nor a stop waits for it.
 //
 // Rules: X-4, P-73
 func TestALongMergeGivesWay(t *testing.T) {
 	file := stored(t, "first")
-	edit(t, file, `CREATE TRIGGER endless BEFORE DELETE ON word_data BEGIN
-		SELECT count(*) FROM (WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT i FROM n); END`)
+	edit(t, file, endlessMerges)
 	m := open(t, history.Options{File: file})
 	other, err := sql.Open("sqlite", file+"?_pragma=busy_timeout(300)")
 	must(t, err)
@@ -93,4 +95,68 @@ func TestMergesRestWhileTheChatIsBusy(t *testing.T) {
 			}
 		})
 	}
+}
+
+// flooded returns a file that a server has used, with n more messages of bob. Each takes a step to remove.
+func flooded(t *testing.T, n int) (file string) {
+	file = stored(t, "last")
+	edit(t, file, `INSERT INTO word (word, rank) VALUES ('automerge', 0), ('crisismerge', 256);
+		WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?)
+		INSERT INTO message SELECT i, 0, 'bob', printf('%-65536s', 'flood') FROM n`, n)
+	return file
+}
+
+// Each step of a removal adds a part to the index. At 256 parts, SQLite would merge them while senders wait.
+func TestRemovalsMergeTheirParts(t *testing.T) {
+	for name, remove := range map[string]func(t *testing.T, file string){
+		"erase": func(t *testing.T, file string) {
+			_, err := history.Erase(t.Context(), file, "bob")
+			must(t, err)
+		},
+		"retention": func(t *testing.T, file string) {
+			open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
+			time.Sleep(time.Second) //nolint:forbidigo // in a bubble
+		},
+	} {
+		file := flooded(t, 60)
+		edit(t, file, `CREATE TRIGGER piled AFTER UPDATE ON state WHEN (SELECT count(DISTINCT segid) FROM word_idx) > 40
+			BEGIN SELECT raise(FAIL, 'parts of the index pile up'); END`)
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { remove(t, file) })
+			if left := len(exported(t, file)); left != 1 {
+				t.Errorf("%d messages are left", left)
+			}
+		})
+	}
+}
+
+// A merge that is too long, or that fails, does not stop a removal.
+func TestRemovalsPassAMerge(t *testing.T) {
+	const n = 34
+	for _, obstacle := range []string{
+		endlessMerges, "CREATE TRIGGER failing BEFORE DELETE ON word_data BEGIN SELECT raise(FAIL, 'the disk is full'); END",
+	} {
+		file := flooded(t, n)
+		edit(t, file, obstacle)
+		edit(t, file, "CREATE TRIGGER done BEFORE INSERT ON word_config BEGIN SELECT raise(FAIL, 'no rewrite'); END")
+		if erased, err := history.Erase(t.Context(), file, "bob"); erased != n {
+			t.Errorf("erased %d: %v", erased, err)
+		}
+	}
+}
+
+// If retention merged during a flood, it would remove less than arrives.
+func TestRetentionKeepsUpWithAFlood(t *testing.T) {
+	file := stored(t, "first")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file}.WithRetry(time.Second))
+		defer lockFile(t, file)() // so that the messages wait
+		isCalm := m.h.WatchFlood()
+		if m.say("hi"); !isCalm() {
+			t.Error("a short message counts as a flood")
+		}
+		if m.say(strings.Repeat(".", 16<<10)); isCalm() || m.h.WatchFlood()() {
+			t.Error("a flood does not count, or only while it arrives")
+		}
+	})
 }

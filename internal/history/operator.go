@@ -50,14 +50,18 @@ var ErrWouldDelay = errors.New("the search index still has the words of erased m
 func Erase(ctx context.Context, name, sender string) (removed int64, err error) {
 	var pages int
 	err = changing(name, func(f *file) error {
-		err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
-			erased, err := removeSome(tx, "sender = ?1", "erasures = erasures + 1", sender)
-			removed += erased
-			return erased > 0, err
-		})
-		if err == nil {
-			err = f.awaitEmptyLog(ctx) // or the whole new index would pile up there while another program reads
+		for erased := int64(1); erased > 0; {
+			err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
+				erased, err = removeSome(tx, "sender = ?1", "erasures = erasures + 1", sender)
+				removed += erased
+				return false, err
+			})
+			if err != nil {
+				return err
+			}
+			f.mergeShare(ctx, func() bool { return true })
 		}
+		err := f.awaitEmptyLog(ctx) // or the whole new index would pile up there while another program reads
 		if err == nil {
 			err = f.read.QueryRowContext(ctx, "SELECT count(*) FROM word_data").Scan(&pages)
 		}

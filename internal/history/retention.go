@@ -86,7 +86,8 @@ func (l *Log) expired() (upTo sql.Null[int64], err error) {
 // [file.gently], a flood would fill the disk.
 func (l *Log) removeUpTo(id int64) error {
 	l.lose(id) // first, so that a client that finds them nowhere learns of the gap
-	for ; l.life.Err() == nil; time.Sleep(groupTime) {
+	for l.life.Err() == nil {
+		isCalm := l.watchFlood()
 		var removed int64
 		err := l.file.transact(func(tx *sql.Tx) (err error) {
 			removed, err = removeSome(tx, "id <= ?1", "lost = max(lost, ?1)", id)
@@ -95,8 +96,23 @@ func (l *Log) removeUpTo(id int64) error {
 		if err != nil || removed == 0 {
 			return err
 		}
+		time.Sleep(groupTime)
+		l.file.mergeShare(l.life, isCalm)
 	}
 	return l.life.Err()
+}
+
+// watchFlood returns a function that reports whether the writer has had much less to store since
+// this call than one step removes. Otherwise a removal has no time to merge.
+func (l *Log) watchFlood() (isCalm func() bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	stored := l.unmerged - int64(l.queued)
+	return func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return l.unmerged-stored < maxGroup/4
+	}
 }
 
 // lose makes messages up to an ID a gap.
