@@ -114,7 +114,12 @@ func (p *Peer) Close() {
 // Leave ends the connection in order: it half-closes, and reads until the other side has
 // closed too. [Peer.Close] may send a reset if a message arrives at that moment, and a reset
 // brings down some servers. If the other side has often been slow to close, Leave waits less.
+// A server that ignores EOF gets a reset instead.
 func (p *Peer) Leave() {
+	if p.t.eof.ignored.Load() {
+		p.Reset()
+		return
+	}
 	p.Ignore()
 	p.Finish()
 	began, patience := p.t.Clock(), farewell

@@ -86,6 +86,7 @@ type run struct {
 	slow     atomic.Bool  // see [ServerT.UpTo]
 	accepted atomic.Int64 // the number of connections that the server has accepted
 	fence    atomic.Pointer[Fence]
+	eof      eofWatch
 
 	mu      sync.Mutex // guards all below
 	results map[string]Result
@@ -194,6 +195,7 @@ func (r *run) attempt(c *Check, stream string) Result {
 			result.blameDeath()
 		}
 	}
+	r.checkEOF()
 	result.blameFilter()
 	result.Seed = r.opts.Seed
 	if r.opts.Again != nil {
@@ -208,7 +210,8 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	if r.opts.Once {
 		return result
 	}
-	if r.alone && result.used && (result.isUnexplained() || result.isHindered()) { // an earlier check may be the reason
+	starved := result.Kind == Timeout && r.eof.ignored.Load()                                 // not every reset ends a busy thread
+	if r.alone && result.used && (result.isUnexplained() || result.isHindered() || starved) { // an earlier check may be the reason
 		r.checkAlive(slices.Compact([]string{c.ID, r.latest})) // a new start would hide that the program has ended
 		result = r.try(c, stream+" afresh")
 		result.afresh = true
@@ -296,7 +299,7 @@ func (r *run) hindrance(c *Check) Result {
 // try runs a check once.
 func (r *run) try(c *Check, stream string) (result Result) {
 	t := &T{
-		Rand: rngFor(r.opts.Seed, c.ID), ctx: r.ctx, clock: &r.clock, opts: r.opts, check: c, token: newToken(rngFor(r.opts.Salt, stream)),
+		Rand: rngFor(r.opts.Seed, c.ID), ctx: r.ctx, clock: &r.clock, eof: &r.eof, opts: r.opts, check: c, token: newToken(rngFor(r.opts.Salt, stream)),
 		log: &record.Log{Began: time.Now(), Unread: &r.unread}, habits: r.overlooked(c.ID),
 		learned: func(id string) string { return r.resultOf(id).lesson },
 	}

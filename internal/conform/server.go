@@ -158,9 +158,12 @@ const (
 // that cover resets.
 func (t *ServerT) close() {
 	for _, p := range t.peers {
-		if t.opts.Server != nil && p.IsEnded() {
+		switch {
+		case t.eof.ignored.Load():
+			p.Reset()
+		case t.opts.Server != nil && p.IsEnded():
 			p.Reset() // otherwise the system blocks the server's port for a minute, and it cannot be started again
-		} else {
+		default:
 			p.Finish()
 		}
 	}
@@ -174,6 +177,7 @@ func (t *ServerT) close() {
 	select {
 	case <-ended:
 	case <-soon.Done():
+		t.eof.leftOpen.Store(true)
 	}
 	t.T.close()
 }

@@ -20,6 +20,7 @@ type T struct {
 
 	ctx     context.Context
 	clock   *clock
+	eof     *eofWatch
 	opts    *Options
 	check   *Check
 	log     *record.Log

@@ -317,7 +317,7 @@ func crowdComesAndGoes(t *conform.ServerT) {
 		}
 		settled(listeners...)
 		for _, p := range append(listeners, speaker) {
-			p.Close()
+			p.Quit()
 		}
 	}
 }
@@ -336,12 +336,12 @@ func visitors(t *conform.ServerT, first, n int) []*conform.Peer {
 func leaves(t *conform.ServerT, guest *conform.Peer, way int) {
 	switch way % 4 {
 	case 0:
-		guest.Close()
+		guest.Quit()
 	case 1:
 		guest.Reset()
 	case 2:
 		guest.TrySend("msg " + t.Text("bye") + "\n")
-		guest.Close()
+		guest.Quit()
 	case 3:
 		guest.TrySend("msg " + t.Text("I never sa"))
 		guest.Reset()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 	"unicode/utf8"
 )
 
@@ -152,6 +153,8 @@ func linesOf(conn net.Conn, f flaws) source {
 		return fragile(l)
 	case f.has("spins-at-the-end"):
 		return spinning(l)
+	case f.has("ignores-the-end"):
+		return readingOn(l)
 	case f.has("keeps-the-cr"):
 		l.keepCR = true
 	}
@@ -236,6 +239,17 @@ func spinning(l *lines) source {
 		line, err := l.next()
 		if errors.Is(err, io.EOF) {
 			return "", nil
+		}
+		return line, err
+	}
+}
+
+// readingOn reads again after EOF, until a read fails. A student's server does that without a pause.
+func readingOn(l *lines) source {
+	return func() (string, error) {
+		line, err := l.next()
+		for ; errors.Is(err, io.EOF); line, err = l.next() {
+			pause(time.Second / 10)
 		}
 		return line, err
 	}

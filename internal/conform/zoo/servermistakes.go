@@ -16,6 +16,7 @@ var chatFlaws = []flaw{
 	{"buffer-of-1000", proto.P8, "long-line-4000", "stores 1,000 bytes of a line and drops the rest"},
 	{"runs-the-unfinished-line", proto.P7, "unfinished-line", "runs an incomplete line at EOF"},
 	{"spins-at-the-end", proto.P10, "half-close", "takes EOF for an endless series of empty lines"},
+	{"ignores-the-end", proto.P10, "half-close", "reads again and again after EOF, and sends nothing"},
 	{"keeps-the-cr", proto.P3, "crlf", "does not remove the CR of a line that ends with CR LF"},
 	{"trims-nothing", proto.P4, "trailing-space", "does not recognise a command with a space after it"},
 	{"squeezes-spaces", proto.P9, "text-inner-spaces", "replaces several spaces in a text with one"},

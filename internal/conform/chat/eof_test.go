@@ -1,0 +1,121 @@
+package chat_test
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+
+	"parley/internal/conform"
+	"parley/internal/conform/chat"
+)
+
+// unclosing is a small chat server that closes no connection. It counts how its clients leave.
+type unclosing struct {
+	forgets bool // removes a client at EOF
+
+	mu           sync.Mutex // guards all below
+	members      map[net.Conn]bool
+	eofs, resets int
+}
+
+func (u *unclosing) serve(conn net.Conn) {
+	lines := bufio.NewScanner(conn)
+	for lines.Scan() {
+		u.mu.Lock()
+		answer := "supported help"
+		if text, ok := strings.CutPrefix(lines.Text(), "msg "); ok {
+			answer = fmt.Sprint("msgok ", len(u.members)-1)
+			for other := range u.members {
+				if other != conn {
+					fmt.Fprintln(other, "msg Anonymous1", text)
+				}
+			}
+		}
+		fmt.Fprintln(conn, answer)
+		u.mu.Unlock()
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if lines.Err() == nil {
+		u.eofs++
+	} else {
+		u.resets++
+	}
+	if u.forgets || lines.Err() != nil {
+		delete(u.members, conn)
+	}
+}
+
+// check runs the checks that opts selects, and returns when all clients have left.
+func (u *unclosing) check(t *testing.T, opts conform.Options) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all sync.WaitGroup
+	defer all.Wait()
+	defer l.Close()
+	u.members = make(map[net.Conn]bool)
+	all.Go(func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			t.Cleanup(func() { conn.Close() })
+			u.mu.Lock()
+			u.members[conn] = true
+			u.mu.Unlock()
+			all.Go(func() { u.serve(conn) })
+		}
+	})
+	opts.Address = l.Addr().String()
+	checks, err := conform.Select(chat.Checks(), &opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := conform.Run(t.Context(), conform.Server, checks, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range report.Results {
+		if r.Status != conform.Passed && r.Status != conform.Remark {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
+// If a server ignores EOF, each client that leaves in order may cost it a busy thread. Some still
+// seem to: if a write gets the error of a reset, the reader sees EOF.
+func TestServerThatIgnoresEOFGetsResets(t *testing.T) {
+	t.Parallel()
+	for _, id := range []string{"cut-help", "many-connections", "crowd-comes-and-goes"} {
+		t.Run(id, func(t *testing.T) {
+			t.Parallel()
+			server := new(unclosing)
+			if server.check(t, conform.Options{Only: []string{id}}); server.eofs > server.resets {
+				t.Errorf("%d clients left with EOF, and only %d with a reset", server.eofs, server.resets)
+			}
+		})
+	}
+}
+
+// A server may crash on a reset, which must fail only the checks of resets.
+func TestOtherServersGetNoResets(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		forgets bool
+		opts    conform.Options
+	}{
+		"only forgets to close": {true, conform.Options{Only: []string{"cut-help"}}},
+		"early step":            {false, conform.Options{Only: []string{"no-greeting", "line-end"}, Step: 14}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server := &unclosing{forgets: test.forgets}
+			if server.check(t, test.opts); server.resets > 0 {
+				t.Errorf("%d clients left with a reset", server.resets)
+			}
+		})
+	}
+}

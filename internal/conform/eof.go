@@ -1,0 +1,60 @@
+package conform
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Many first servers read on after EOF, in a loop that never waits. Each departed client then
+// leaves a busy thread, and a run has hundreds of clients. A reset usually ends such a loop with
+// an error, but only if no FIN came before it. So the clients of such a server leave with a reset,
+// except in the checks of leaving. No other server gets these resets, because some crash on them.
+
+// eofWatch is what a run knows about the way in which a chat server handles EOF.
+type eofWatch struct {
+	leftOpen atomic.Bool // the server has not closed a connection soon after a check
+	probed   sync.Once
+	ignored  atomic.Bool // see [probeEOF]
+}
+
+// checkEOF finds out whether the server ignores EOF, once it has left a connection open. Other
+// checks do not end meanwhile. Before the step of the check half-close, a server may do that.
+func (r *run) checkEOF() {
+	if r.eof.leftOpen.Load() && r.target == Server && (r.opts.Step == 0 || r.opts.Step >= answersFrom) && !r.isOver() {
+		r.eof.probed.Do(func() { r.try(&Check{ID: "eof", Target: r.target, TestServer: probeEOF}, "eof") })
+	}
+}
+
+// leavingTime is how long a server may take to forget a departed client (P-11).
+const leavingTime = time.Second
+
+// probeEOF records that the server ignores EOF if a client that has half-closed still gets messages,
+// and stays connected. A server that only forgets to close its side sends none.
+func probeEOF(t *ServerT) {
+	bob := t.Dial("bob")
+	bob.Ignore()
+	bob.HalfClose()
+	skipAll := func(string) bool { return true }
+	if _, _ = bob.nextExcept(leavingTime, skipAll); bob.IsEnded() {
+		return
+	}
+	alice, text, heard := t.Dial("alice"), t.Text("has bob left?"), false
+	alice.Ignore()
+	alice.Send("msg " + text)
+	_, _ = bob.nextExcept(t.opts.Timeout, func(line string) bool {
+		heard = heard || strings.Contains(line, text)
+		return true
+	})
+	t.eof.ignored.Store(heard && !bob.IsEnded())
+}
+
+// Quit is [Peer.Close] for a check that accepts a reset too. A server that ignores EOF gets one.
+func (p *Peer) Quit() {
+	if p.t.eof.ignored.Load() {
+		p.Reset()
+	} else {
+		p.Close()
+	}
+}
