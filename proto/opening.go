@@ -12,7 +12,7 @@ const (
 	Telnet                       // a negotiation of the telnet protocol
 	ByteOrderMark                // UTF-8 with a mark that becomes part of the first command
 	UTF16
-	TURNRequest // a browser asks for a relay for WebRTC, with a user name that a page chooses (P-17)
+	TURNRequest // a browser asks a relay or a peer of WebRTC, with a user name that a page chooses (P-17)
 )
 
 // OpeningSize is the number of bytes that [OpeningOf] needs.
@@ -27,6 +27,8 @@ func OpeningOf(head []byte) Opening {
 	case bytes.HasPrefix(head, []byte{0x16, 0x03}):
 		return TLSHello
 	case bytes.HasPrefix(head, []byte{0x00, 0x03}): // Allocate, in RFC 8656
+		return TURNRequest
+	case whole && head[1]%4 == 0 && head[2] == 0x00 && head[3] == 0x01: // a length and Binding, in RFC 6544
 		return TURNRequest
 	case bytes.HasPrefix(head, []byte("\ufeff")):
 		return ByteOrderMark

@@ -72,7 +72,7 @@ func unsupported(text []byte) string {
 	case proto.TLSHello:
 		return "this is the beginning of TLS; connect to the TLS port, or without TLS"
 	case proto.TURNRequest:
-		return "this is a browser's request for a relay of WebRTC; a web page may have sent it here"
+		return "this is a browser's request of WebRTC; a web page may have sent it here"
 	case proto.Telnet:
 		return "telnet negotiates options here; use nc, or telnet with the port in quotes"
 	case proto.ByteOrderMark:

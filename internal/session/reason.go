@@ -13,7 +13,7 @@ const (
 	SlowReader         // the peer read too slowly (P-71)
 	HTTP               // a browser sent an HTTP request (P-17)
 	TLSHello           // a TLS client connected to the plain port (P-17)
-	TURNRequest        // a browser took the port for a relay of WebRTC (P-17)
+	TURNRequest        // a browser took the port for a relay or a peer of WebRTC (P-17)
 	Stopping           // the server stops (P-73)
 	NameLost           // another server of the cluster has given the name to somebody else
 	OverMemory         // the memory limit was passed, and this peer held most (P-74)

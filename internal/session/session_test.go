@@ -290,7 +290,10 @@ func TestLongHTTPRequest(t *testing.T) {
 //
 // Rules: P-17
 func TestBinaryRequests(t *testing.T) {
-	for head, reason := range map[string]session.Reason{"\x16\x03\x01": session.TLSHello, "\x00\x03": session.TURNRequest} {
+	for head, reason := range map[string]session.Reason{
+		"\x16\x03\x01": session.TLSHello, "\x00\x03": session.TURNRequest,
+		"\x01\x64\x00\x01": session.TURNRequest, "\n\x64\x00\x01": session.TURNRequest, // to a peer
+	} {
 		p := newRoom(t).join()
 		p.expect(head+"\nlogin evil\n", "cmderr command not supported")
 		p.ends(session.Lingering, reason)

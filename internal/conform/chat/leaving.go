@@ -196,11 +196,13 @@ func browserRefused(t *conform.ServerT) {
 	secure.SendParts("\x16", "\x03")
 	secure.ExpectLine(notSupported)
 	secure.Ended()
-	relayed := t.Dial("opera")
-	t.Note("A request for a relay for WebRTC may contain commands as well.")
-	relayed.SendTogether("\x00\x03\x00\x20", "msg "+t.Text("forged"))
-	relayed.ExpectLine(notSupported)
-	relayed.Ended()
+	t.Note("A request to a relay or a peer of WebRTC may contain commands as well.")
+	for i, opening := range []string{"\x00\x03\x00\x20", "\x01\x64\x00\x01"} {
+		caller := t.Dial(fmt.Sprint("opera", i+1))
+		caller.SendTogether(opening, "msg "+t.Text("forged"))
+		caller.ExpectLine(notSupported)
+		caller.Ended()
+	}
 	hearsNothing(t, bob, "it runs commands that a web page sends through a visitor's browser")
 	t.Note("Only the first line of a connection can be a browser's request.")
 	for _, line := range []string{"GET / HTTP/1.1", "\x16\x03dance"} {

@@ -280,7 +280,7 @@ func (c *chat) diesAt(m *member, line string, first bool) bool {
 // isOfBrowser reports whether a connection's first line comes from a web browser, over
 // HTTP, TLS or TURN (P-17).
 func (c *chat) isOfBrowser(line string) bool {
-	return beginsWith([]byte(line), refusedOpenings(c.flaws)) || endsAsHTTP(line)
+	return refusesOpening(c.flaws, []byte(line)) || endsAsHTTP(line)
 }
 
 func endsAsHTTP(line string) bool {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -18,11 +17,8 @@ const prompt = "> "
 // maxLine is the maximum length of a line (P-8).
 const maxLine = 16384
 
-// How TLS begins, and a browser's request for a relay (P-17).
-const (
-	handshake = "\x16\x03"
-	allocate  = "\x00\x03"
-)
+// handshake is how TLS begins (P-17).
+const handshake = "\x16\x03"
 
 var errTooLong = errors.New("line too long")
 
@@ -36,11 +32,11 @@ type lines struct {
 	buf      []byte
 	skipping bool // until the end of a long line
 	keepCR   bool
-	inRunes  bool     // measures a complete line in characters
-	freeCR   bool     // measures a complete line without its CR
-	refused  []string // the beginnings that need no LF, until the end of the first line
-	wary     bool     // looks at the end of a first line that is too long (P-17)
-	browser  bool     // that line was a browser's
+	inRunes  bool              // measures a complete line in characters
+	freeCR   bool              // measures a complete line without its CR
+	refused  func([]byte) bool // knows the beginnings that need no LF; nil after the first line
+	wary     bool              // looks at the end of a first line that is too long (P-17)
+	browser  bool              // that line was a browser's
 }
 
 func (l *lines) next() (string, error) {
@@ -50,7 +46,7 @@ func (l *lines) next() (string, error) {
 		case l.browser:
 			l.browser = false // a server that goes on after EOF must still notice a closed connection
 			return "", io.EOF
-		case beginsWith(l.buf, l.refused):
+		case l.refused != nil && l.refused(l.buf):
 			line := string(l.buf)
 			l.buf = nil
 			return line, nil
@@ -89,16 +85,11 @@ func (l *lines) ended(line string) (skipped bool) {
 	return skipped
 }
 
-// refusedOpenings returns the beginnings of a stream that a server with these flaws refuses.
-func refusedOpenings(f flaws) []string {
-	if f.has("obeys-webrtc") {
-		return []string{handshake}
-	}
-	return []string{handshake, allocate}
-}
-
-func beginsWith(b []byte, openings []string) bool {
-	return slices.ContainsFunc(openings, func(o string) bool { return bytes.HasPrefix(b, []byte(o)) })
+// refusesOpening reports whether a server with these flaws refuses a stream that begins with b (P-17).
+func refusesOpening(f flaws, b []byte) bool {
+	toRelay := bytes.HasPrefix(b, []byte("\x00\x03"))
+	toPeer := len(b) >= 4 && b[1]%4 == 0 && string(b[2:4]) == "\x00\x01"
+	return bytes.HasPrefix(b, []byte(handshake)) || (toRelay || toPeer) && !f.has("obeys-webrtc")
 }
 
 func (l *lines) length(line string) int {
@@ -132,7 +123,7 @@ func readSegment(conn net.Conn, size int) (string, error) {
 func linesOf(conn net.Conn, f flaws) source {
 	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr"), wary: !f.has("obeys-a-long-request")}
 	if !f.has("waits-for-a-tls-line") {
-		l.refused = refusedOpenings(f)
+		l.refused = func(b []byte) bool { return refusesOpening(f, b) }
 	}
 	switch {
 	case f.has("one-read-one-line"):
