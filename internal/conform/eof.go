@@ -11,6 +11,8 @@ import (
 // leaves a busy thread, and a run has hundreds of clients. A reset usually ends such a loop with
 // an error, but only if no FIN came before it. So the clients of such a server leave with a reset,
 // except in the checks of leaving. No other server gets these resets, because some crash on them.
+// Such a server may crash too. So it gets them only if the run can start it again, and only until
+// it has ended once.
 
 // eofWatch is what a run knows about the way in which a chat server handles EOF.
 type eofWatch struct {
@@ -22,8 +24,18 @@ type eofWatch struct {
 // checkEOF finds out whether the server ignores EOF, once it has left a connection open. Other
 // checks do not end meanwhile. Before the step of the check half-close, a server may do that.
 func (r *run) checkEOF() {
-	if r.eof.leftOpen.Load() && r.target == Server && (r.opts.Step == 0 || r.opts.Step >= answersFrom) && !r.isOver() {
+	if r.eof.leftOpen.Load() && r.target == Server && r.opts.Server != nil && (r.opts.Step == 0 || r.opts.Step >= answersFrom) && !r.isOver() {
 		r.eof.probed.Do(func() { r.try(&Check{ID: "eof", Target: r.target, TestServer: probeEOF}, "eof") })
+	}
+}
+
+// endResetsAfterCrash ends the resets for the rest of the run if the program has ended.
+func (r *run) endResetsAfterCrash() {
+	if !r.eof.ignored.Load() {
+		return
+	}
+	if _, ending := r.host.look(); ending != "" {
+		r.eof.ignored.Store(false)
 	}
 }
 

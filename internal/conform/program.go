@@ -202,6 +202,7 @@ func (h *host) refused(address string, err error) error {
 // ready makes sure that the server runs; see [host.ready].
 func (t *ServerT) ready() {
 	t.waitsFor("the program to start, which can take a minute without SO_REUSEADDR")
+	t.run.endResetsAfterCrash()
 	var err error
 	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone)
 	if err != nil && t.ctx.Err() == nil {

@@ -2,10 +2,13 @@ package chat_test
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"parley/internal/conform"
@@ -15,11 +18,30 @@ import (
 // unclosing is a small chat server that closes no connection. It counts how its clients leave.
 type unclosing struct {
 	forgets bool // removes a client at EOF
+	crashes bool // at a reset
+	running bool // the checker does not start it
 
 	mu           sync.Mutex // guards all below
 	members      map[net.Conn]bool
 	eofs, resets int
+	ending       string
 }
+
+func (u *unclosing) Start(context.Context) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.ending = ""
+	return nil
+}
+
+func (u *unclosing) Output() (last, ending string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return "", u.ending
+}
+
+func (*unclosing) Elsewhere() string { return "" }
+func (*unclosing) Stop()             {}
 
 func (u *unclosing) serve(conn net.Conn) {
 	lines := bufio.NewScanner(conn)
@@ -34,7 +56,11 @@ func (u *unclosing) serve(conn net.Conn) {
 				}
 			}
 		}
-		fmt.Fprintln(conn, answer)
+		if u.ending == "" {
+			fmt.Fprintln(conn, answer)
+		} else {
+			conn.Close()
+		}
 		u.mu.Unlock()
 	}
 	u.mu.Lock()
@@ -43,6 +69,9 @@ func (u *unclosing) serve(conn net.Conn) {
 		u.eofs++
 	} else {
 		u.resets++
+	}
+	if u.crashes && errors.Is(lines.Err(), syscall.ECONNRESET) {
+		u.ending = "exit status 1"
 	}
 	if u.forgets || lines.Err() != nil {
 		delete(u.members, conn)
@@ -70,6 +99,9 @@ func (u *unclosing) check(t *testing.T, opts conform.Options) {
 		}
 	})
 	opts.Address = l.Addr().String()
+	if !u.running {
+		opts.Server = u
+	}
 	checks, err := conform.Select(chat.Checks(), &opts)
 	if err != nil {
 		t.Fatal(err)
@@ -104,18 +136,24 @@ func TestServerThatIgnoresEOFGetsResets(t *testing.T) {
 func TestOtherServersGetNoResets(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		forgets bool
-		opts    conform.Options
+		server *unclosing
+		opts   conform.Options
 	}{
-		"only forgets to close": {true, conform.Options{Only: []string{"cut-help"}}},
-		"early step":            {false, conform.Options{Only: []string{"no-greeting", "line-end"}, Step: 14}},
+		"only forgets to close": {&unclosing{forgets: true}, conform.Options{Only: []string{"cut-help"}}},
+		"early step":            {&unclosing{}, conform.Options{Only: []string{"no-greeting", "line-end"}, Step: 14}},
+		"already running":       {&unclosing{running: true}, conform.Options{Only: []string{"second-client-served"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			server := &unclosing{forgets: test.forgets}
+			server := test.server
 			if server.check(t, test.opts); server.resets > 0 {
 				t.Errorf("%d clients left with a reset", server.resets)
 			}
 		})
 	}
+}
+
+func TestResetsEndAfterACrash(t *testing.T) {
+	t.Parallel()
+	(&unclosing{crashes: true}).check(t, conform.Options{Only: []string{"cut-help"}})
 }
