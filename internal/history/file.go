@@ -53,6 +53,12 @@ type file struct {
 	log   *os.File // SQLite's log of changes
 	write *sql.DB  // one connection
 	read  *sql.DB
+	// present reports whether the name still belongs to this file.
+	present func() error
+	// failedAt is how many parts the index had when mergeShare last failed, or 0. It belongs to the
+	// goroutine that removes messages.
+	failedAt int
+
 	retry time.Duration // between two attempts to lock the file
 	hurry atomic.Bool   // changes do not wait for other programs, nor for a disk that hangs
 	// followed says that the file has moved, and that its log has had nothing of ours since.
@@ -75,7 +81,7 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 	case err == nil && info.Size() == 0 && !mayCreate:
 		return nil, errForeign
 	}
-	f := &file{name: name, retry: retryTime, asking: make(chan struct{}, 1)}
+	f := &file{name: name, present: present, retry: retryTime, asking: make(chan struct{}, 1)}
 	if f.write, err = sql.Open("sqlite", dsn(name, "_txlock=immediate")); err != nil {
 		return nil, err
 	}
@@ -184,6 +190,17 @@ func (f *file) change(statements string, args ...any) error {
 // locked the file.
 func (f *file) transact(do func(*sql.Tx) error) error {
 	return f.transactUntil(time.Now().Add(lockTime), do)
+}
+
+// step is transact for one part of a long work. It changes nothing if the file has been replaced:
+// the log of changes keeps its name, and SQLite would apply it to the new file.
+func (f *file) step(do func(*sql.Tx) error) error {
+	return f.transact(func(tx *sql.Tx) error {
+		if err := f.present(); err != nil {
+			return err
+		}
+		return do(tx)
+	})
 }
 
 // transactUntil is transact with a deadline for that wait. It tries at least once.

@@ -101,10 +101,12 @@ func (l *Log) mayPassMerge() bool {
 //
 // It cancels a long step, as mergeOrGiveWay does. The limit grows with the parts, or no step would
 // succeed on a busy machine. It ignores errors: a disk that is too full to merge needs the removal most.
+// Senders wait for each attempt, so after a failure it rests until there are manyParts more.
 func (f *file) mergeShare(ctx context.Context, hasTime func() bool) {
 	for range maxShare {
 		parts, err := f.countParts(ctx)
-		if err != nil || parts <= manyParts || !hasTime() {
+		f.failedAt = min(f.failedAt, parts) // the server may have merged since
+		if err != nil || parts <= f.failedAt+manyParts || !hasTime() {
 			return
 		}
 		var pages int
@@ -115,9 +117,11 @@ func (f *file) mergeShare(ctx context.Context, hasTime func() bool) {
 			return false, err
 		})
 		if err != nil {
+			f.failedAt = parts
 			time.Sleep(longStep) // or senders would wait for the next removal too
+			return
 		}
-		if err != nil || pages < mergePages {
+		if f.failedAt = 0; pages < mergePages {
 			return
 		}
 	}

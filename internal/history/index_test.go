@@ -145,6 +145,21 @@ func TestRemovalsPassAMerge(t *testing.T) {
 	}
 }
 
+// Senders wait for each attempt to merge. After a failure, the next removals make none.
+func TestRemovalsRestAfterAFailedMerge(t *testing.T) {
+	file := flooded(t, 60)
+	edit(t, file, "CREATE TRIGGER failing BEFORE DELETE ON word_data BEGIN SELECT raise(FAIL, 'too long'); END")
+	edit(t, file, "CREATE TRIGGER done BEFORE INSERT ON word_config BEGIN SELECT raise(FAIL, 'no rewrite'); END")
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		erased, _ := history.Erase(t.Context(), file, "bob")
+		const perRemoval, perFailure = 15 * time.Millisecond, 25 * time.Millisecond // their pauses
+		if failures := (time.Since(began) - 61*perRemoval) / perFailure; erased != 60 || failures != 1 {
+			t.Errorf("erased %d, with %d attempts to merge", erased, failures)
+		}
+	})
+}
+
 // If retention merged during a flood, it would remove less than arrives.
 func TestRetentionKeepsUpWithAFlood(t *testing.T) {
 	file := stored(t, "first")

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"parley/proto"
@@ -124,7 +125,7 @@ const (
 func (f *file) gently(ctx context.Context, change func(*sql.Tx) (more bool, err error)) error {
 	for more := true; more && ctx.Err() == nil; {
 		var began time.Time // when the file was locked
-		err := f.transact(func(tx *sql.Tx) (err error) {
+		err := f.step(func(tx *sql.Tx) (err error) {
 			began = time.Now()
 			more, err = change(tx)
 			return err
@@ -189,15 +190,29 @@ func operating(name string, work func() error) error {
 	return nil
 }
 
+var errMoved = errors.New("it was moved, deleted or replaced during this command, which is incomplete: run it again")
+
 // readWrite opens a file that exists.
 func readWrite(name string, do func(*file) error) error {
 	name, err := realName(name)
 	if err != nil {
 		return err
 	}
-	f, err := openFile(name, false, func() error { return nil })
+	first, err := os.Stat(name)
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(f), f.close())
+	f, err := openFile(name, false, func() error {
+		if now, _ := os.Stat(name); !os.SameFile(now, first) {
+			return errMoved
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err = do(f); f.present() != nil {
+		err = errors.Join(errMoved, f.emptyLog()) // see [Log.secureLog]
+	}
+	return errors.Join(err, f.close())
 }

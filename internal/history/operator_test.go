@@ -41,6 +41,38 @@ func TestCommandsThroughALink(t *testing.T) {
 	}
 }
 
+// Somebody moves a backup over the file during a removal. The log of changes stays under its name,
+// so further changes to the old file would destroy the backup.
+//
+// Rules: X-4
+func TestRemovalsEndWhenTheFileIsReplaced(t *testing.T) {
+	for name, remove := range map[string]func(t *testing.T, file string){
+		"erase": func(t *testing.T, file string) {
+			if _, err := history.Erase(t.Context(), file, "bob"); err == nil || !strings.Contains(err.Error(), "replaced") {
+				t.Errorf("the erase says %v", err)
+			}
+		},
+		"retention": func(t *testing.T, file string) {
+			open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
+			time.Sleep(2 * time.Second) //nolint:forbidigo // in a bubble
+		},
+	} {
+		file, backup := flooded(t, 20), stored(t, "from the backup")
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				time.AfterFunc(22*time.Millisecond, func() { _, _ = os.Rename(file, file+".old"), os.Rename(backup, file) })
+				remove(t, file)
+				if log, err := os.Stat(file + "-wal"); err == nil && log.Size() > 0 {
+					t.Errorf("the log has %d bytes", log.Size())
+				}
+			})
+			if old, now := len(exported(t, file+".old")), len(exported(t, file)); old < 10 || old > 20 || now != 1 {
+				t.Errorf("the old file has %d messages, and the new one %d", old, now)
+			}
+		})
+	}
+}
+
 // countSteps makes a file count the changes that remove messages: each also updates its state.
 func countSteps(t *testing.T, file string) (steps func() int) {
 	edit(t, file, `CREATE TABLE step (remaining UNIQUE);

@@ -89,7 +89,7 @@ func (l *Log) removeUpTo(id int64) error {
 	for l.life.Err() == nil {
 		isCalm := l.watchFlood()
 		var removed int64
-		err := l.file.transact(func(tx *sql.Tx) (err error) {
+		err := l.file.step(func(tx *sql.Tx) (err error) {
 			removed, err = removeSome(tx, "id <= ?1", "lost = max(lost, ?1)", id)
 			return err
 		})
