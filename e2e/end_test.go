@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -58,18 +59,40 @@ func TestLateStepOfSmoothScroll(t *testing.T) {
 // TestSmoothScrollEndsShort does what Chromium does if messages arrive before a smooth scroll has
 // reached the end: it stops at the old end.
 func TestSmoothScrollEndsShort(t *testing.T) {
+	for name, event := range map[string]string{"key": `new KeyboardEvent("keydown", { key: "PageDown" })`, "swipe": `new Event("touchend")`} {
+		t.Run(name, func(t *testing.T) {
+			s := serve(t, "--spam-rate", "0")
+			tb, c := s.reader(), s.dial()
+			tb.run(`{
+				const log = document.querySelector("#log"), now = performance.now();
+				performance.now = () => now; // the scroll lasts as long as the test
+				window.oldEnd = log.scrollHeight - log.clientHeight;
+				log.dispatchEvent(` + event + `);
+			}`)
+			c.lines(100, 103)
+			tb.waitText("line 102")
+			tb.run(`document.querySelector("#log").scrollTop = oldEnd`)
+			if tb.do(twoFrames); !get[bool](tb, following) {
+				t.Error("the log does not follow")
+			}
+		})
+	}
+}
+
+// TestEndOfWireComesIntoSight is TestEndComesIntoSight for the wire view.
+func TestEndOfWireComesIntoSight(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
-	tb, c := s.reader(), s.dial()
-	tb.run(`{
-		const log = document.querySelector("#log"), now = performance.now();
-		performance.now = () => now; // the scroll lasts as long as the test
-		window.oldEnd = log.scrollHeight - log.clientHeight;
-		log.dispatchEvent(new KeyboardEvent("keydown", { key: "PageDown" }));
-	}`)
-	c.lines(100, 103)
-	tb.waitText("line 102")
-	tb.run(`document.querySelector("#log").scrollTop = oldEnd`)
-	if tb.do(twoFrames); !get[bool](tb, following) {
-		t.Error("the log does not follow")
+	c, tb := s.dial(), s.open(1280, 500)
+	const list = `document.querySelector("#wire-lines")`
+	tb.click("#show-wire")
+	c.lines(0, 60)
+	tb.wait(list + `.textContent.includes("line 59")`)
+	tb.run(list + `.scrollTop -= 40`)
+	tb.do(twoFrames, chromedp.EmulateViewport(1280, 900))
+	tb.wait(`document.body.clientHeight === 900`)
+	c.lines(60, 80)
+	tb.wait(list + `.textContent.includes("line 79")`)
+	if below := get[float64](tb, fmt.Sprintf("%[1]s.scrollHeight - %[1]s.scrollTop - %[1]s.clientHeight", list)); below > 3 {
+		t.Errorf("%.0f pixels are below the view", below)
 	}
 }

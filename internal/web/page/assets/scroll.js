@@ -6,7 +6,7 @@ const nearEnd = 30;
 /** Browsers round positions in several ways. At the end, even a scroll downwards can move the box up by a pixel or two. */
 const rounding = 3;
 
-/** Milliseconds for which a smooth scroll may continue after a key or a turn of the wheel. */
+/** Milliseconds for which a smooth scroll may continue after a key, a swipe or a turn of the wheel. */
 const smooth = 1000;
 
 /**
@@ -51,6 +51,7 @@ export class Scroll {
       if (!document.hidden && box.scrollTop !== this.#last.top) resized();
     });
     box.addEventListener("wheel", ({ deltaY }) => this.#steered(deltaY > 0), { passive: true });
+    box.addEventListener("touchend", () => this.#steered(!this.following), { passive: true }); // a swipe goes on by itself
     box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["PageDown", "ArrowDown", " "].includes(key)));
     box.addEventListener("pointerdown", ({ target, button }) => {
       this.#steered(false);

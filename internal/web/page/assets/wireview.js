@@ -81,6 +81,7 @@ export class WireView {
     const list = this.#list;
     if (this.#drawer.hidden || this.#hold.checked || this.#scroll.held || this.#pending.length === 0) return;
     const focused = list.contains(document.activeElement);
+    this.#scroll.following ||= this.#scroll.atEnd;
     const lines = this.#pending.map(({ line }) => spelled(line));
     const visible = visibleOf(lines, folded);
     list.append(...this.#pending.splice(0).map((pending, i) => this.#row(pending, lines[i], visible[i])));
