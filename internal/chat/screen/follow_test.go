@@ -56,3 +56,15 @@ func TestCommandMakesNoPageSkipMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestWireFollowsAfterResize(t *testing.T) {
+	m := online(80, 12)
+	m.keys("<f2>")
+	for i := range 60 {
+		if m.hear("msg", "bob", fmt.Sprint("line ", i)); i == 12 {
+			m.keys("<pgup>")
+			m.Update(tea.WindowSizeMsg{Width: 80, Height: 40})
+		}
+	}
+	m.shows(t, "line 59")
+}

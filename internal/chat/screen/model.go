@@ -123,6 +123,9 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	if m.arrange(); (m.layout != before || m.Current != shown) && m.chatWidth > 0 && m.mode != copying {
 		m.tab().jump(m.tab().start()) // more room may have brought the end into sight
 	}
+	if m.layout != before && m.wireWidth > 0 && m.mode != inspecting {
+		m.wire.jump(m.wire.start())
+	}
 	m.markRead()
 	return m, cmd
 }
