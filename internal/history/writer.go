@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"os"
 	"time"
 )
 
@@ -308,11 +309,25 @@ func (l *Log) Close(ctx context.Context) {
 	}
 	l.markGap()
 	if err = cmp.Or(err, l.file.syncError()); err == nil { // else the next start does what is left
-		l.secureLog()
-		err = l.file.close()
+		err = l.closeFile()
 	}
 	if err != nil {
 		l.log.Error("could not close the history", "file", l.opts.File, "error", err)
 	}
 	l.lock.release()
+}
+
+// closeFile leaves no changes in SQLite's log, or warns of them. They would destroy the next file of
+// this name. SQLite empties its log only if no other program has the file open.
+func (l *Log) closeFile() error {
+	l.secureLog()
+	if l.present() == nil {
+		_ = l.file.emptyLog() // the warning follows
+	}
+	err := l.file.close()
+	if log, missing := os.Stat(l.lock.name + "-wal"); missing == nil && log.Size() > 0 {
+		l.log.Warn("the -wal file still has changes: if you move or replace the history, keep this file with the old one",
+			"file", l.lock.name+"-wal")
+	}
+	return err
 }

@@ -1,0 +1,43 @@
+package history_test
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"parley/internal/history"
+)
+
+// An export is open while the server stops. If the log of changes stayed, a moved file would lack
+// its messages, and it would destroy the next file of this name.
+//
+// Rules: X-4
+func TestStopEmptiesTheLogBesideAnExport(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	m.say("one").Stored()
+	must(t, history.Export(t.Context(), file, func(history.Message) error {
+		m.h.Close(t.Context())
+		return nil
+	}))
+	if size := logSize(t, file); size > 0 {
+		t.Errorf("the log of changes has %d bytes", size)
+	}
+}
+
+// A long query prevents that, so the operator must learn of it.
+func TestStopWarnsOfALogThatStays(t *testing.T) {
+	for _, isRead := range []bool{false, true} {
+		var logged strings.Builder
+		file := newFile(t)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		if isRead {
+			defer holdSnapshot(t, file)()
+		}
+		m.say("one").Stored()
+		m.h.Close(t.Context())
+		if strings.Contains(logged.String(), "-wal") != isRead {
+			t.Errorf("with a query (%v), the log is %q", isRead, logged.String())
+		}
+	}
+}
