@@ -202,8 +202,8 @@ func (l *Log) store(group []*batch) {
 	if err == nil {
 		err = l.file.sync()
 	}
-	if err == nil && l.isDamaged() { // an emptied log may show only after a commit
-		err = errDamaged
+	if err == nil { // again: the wait for a lock may be long, and an emptied log may show only after a commit
+		err = l.present()
 	}
 	if err == nil {
 		l.recorded.Store(unkept)
