@@ -2,6 +2,7 @@ package chat_test
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -44,6 +45,8 @@ type guest struct {
 	inbox        []string
 	recent       []time.Time
 	blockedUntil time.Time
+
+	nextName string // see late-effect
 }
 
 // block is how long servers block for spam. Checks must do their work within a part of it, also
@@ -234,14 +237,8 @@ func (w *wrong) login(g *guest, name string) string {
 	}
 	g.authorized = true
 	switch w.flaw {
-	case "late-effect":
-		w.running.Add(1)
-		time.AfterFunc(20*time.Millisecond, func() {
-			defer w.running.Done()
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			g.name = name
-		})
+	case "late-effect": // only with the next login, because a busy machine would outlast a timer
+		g.name, g.nextName = cmp.Or(g.nextName, g.name), name
 		return "loginok"
 	case "login-lifts":
 		g.blockedUntil, g.recent = time.Time{}, nil
