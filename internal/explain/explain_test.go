@@ -256,3 +256,12 @@ func TestEarlyRefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestLongestCheckedSum(t *testing.T) {
+	for _, more := range []string{"", "1"} {
+		ones := strings.Repeat("1", 1000)
+		if got := show(talk("> "+ones+"+"+more+ones+"\n< "+more+strings.Repeat("2", 1000)+"\n", 0)); got != "" {
+			t.Errorf("a right sum has the finding %.50s", got)
+		}
+	}
+}

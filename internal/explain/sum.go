@@ -14,7 +14,8 @@ const maxDigits = 1000
 func (c *Conversation) sum(e *Event, text []byte) {
 	if e.From == proto.Client {
 		if string(text) != "game over" { // which has no answer
-			c.await(e, request{at: e.At, line: string(text[:min(len(text), 2*maxDigits)])})
+			const kept = 2*maxDigits + 2 // a request that is cut here has a number that is too long
+			c.await(e, request{at: e.At, line: string(text[:min(len(text), kept)])})
 		}
 		return
 	}
