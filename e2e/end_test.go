@@ -79,6 +79,25 @@ func TestSmoothScrollEndsShort(t *testing.T) {
 	}
 }
 
+// TestSwipeSkipsNoMessages passes an old end that has many messages behind it. A fast swipe does so
+// whenever the log has drawn another part of a long conversation.
+func TestSwipeSkipsNoMessages(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.reader(), s.dial()
+	tb.run(`{
+		const log = document.querySelector("#log"), now = performance.now();
+		performance.now = () => now; // the swipe lasts as long as the test
+		window.oldEnd = log.scrollHeight - log.clientHeight;
+		log.dispatchEvent(new Event("touchend"));
+	}`)
+	c.lines(100, 300)
+	tb.waitText("line 299")
+	tb.run(`document.querySelector("#log").scrollTop = oldEnd + 100`)
+	if tb.do(twoFrames); get[bool](tb, following) {
+		t.Error("the log has jumped to its end")
+	}
+}
+
 // TestEndOfWireComesIntoSight is TestEndComesIntoSight for the wire view.
 func TestEndOfWireComesIntoSight(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")

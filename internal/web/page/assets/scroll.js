@@ -82,7 +82,8 @@ export class Scroll {
     if (clientHeight !== height || scrollHeight !== content) return this.#listener.resized();
     // A smooth scroll aims at the end that it began with. After a new message, it pulls the box up or stops short.
     if (performance.now() < this.#downUntil) {
-      this.following ||= scrollTop > top && this.#grown > 0 && this.#below() < this.#grown + nearEnd;
+      const missed = Math.min(this.#grown, clientHeight); // a longer jump would skip content
+      this.following ||= scrollTop > top && missed > 0 && this.#below() < missed + nearEnd;
       if (this.following) return this.#listener.resized();
     }
     this.accept();
