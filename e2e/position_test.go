@@ -360,3 +360,21 @@ func TestDiscardWhileReading(t *testing.T) {
 		t.Errorf("the next message moved by %.0f pixels", moved)
 	}
 }
+
+// TestMessageLeavesPositionAlone counts writes to the position, because each one ends a smooth scroll in WebKit.
+func TestMessageLeavesPositionAlone(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.reader(), s.dial()
+	c.lines(100, 101)
+	tb.waitText("line 100")
+	tb.run(`{
+		const log = document.querySelector("#log"), top = log.scrollTop;
+		window.writes = 0;
+		Object.defineProperty(log, "scrollTop", { get: () => top, set: () => writes++ });
+	}`)
+	c.lines(101, 102)
+	tb.waitText("line 101")
+	if writes := get[int](tb, `writes`); writes > 0 {
+		t.Errorf("the page has set the position %d times", writes)
+	}
+}

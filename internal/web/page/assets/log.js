@@ -331,8 +331,9 @@ export class LogView {
   #restorePosition() {
     if (!this.#position || this.#box.clientHeight === 0) return;
     const { message, top } = this.#position;
-    if (this.#drawn.has(message)) this.#box.scrollTop += this.#topOf(message) - top;
-    else this.#scroll.following = true;
+    const moved = this.#topOf(message) - top;
+    if (!this.#drawn.has(message)) this.#scroll.following = true;
+    else if (Math.abs(moved) >= 0.5) this.#box.scrollTop += moved; // in WebKit, even adding 0 ends a smooth scroll
   }
 
   /**
