@@ -220,7 +220,7 @@ func (p *Peer) Block(word string) []string {
 	_, _ = fmt.Sscan(strings.TrimPrefix(head, word+" "), &count) // only digits match
 	var lines []string
 	for len(lines) < count {
-		line, err := p.nextExcept(p.t.opts.Timeout, func(string) bool { return false })
+		line, err := p.nextExcept(p.t.opts.Timeout, skipNone)
 		expected := fmt.Sprintf("%d messages right after %s", count, Quote(head+"\n"))
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded):

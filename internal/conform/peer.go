@@ -180,6 +180,9 @@ const (
 	maxOverheardLine = 4096
 )
 
+func skipAll(string) bool  { return true }
+func skipNone(string) bool { return false }
+
 // nextExcept is next with another rule for which lines to skip.
 func (p *Peer) nextExcept(within time.Duration, skips func(line string) bool) (string, error) {
 	p.t.waitsFor("a line to %s", p.Who)

@@ -173,6 +173,7 @@ func (r *run) oneAlone(c *Check) {
 // attempt runs a check if nothing prevents it. Its names and texts depend on stream, so a
 // second attempt with another stream changes only them.
 func (r *run) attempt(c *Check, stream string) Result {
+	r.eof.turn.RLock()
 	result := r.hindrance(c)
 	if result.Message == "" {
 		result = r.tryFairly(c, stream)
@@ -195,6 +196,7 @@ func (r *run) attempt(c *Check, stream string) Result {
 			result.blameDeath()
 		}
 	}
+	r.eof.turn.RUnlock()
 	r.checkEOF()
 	result.blameFilter()
 	result.Seed = r.opts.Seed

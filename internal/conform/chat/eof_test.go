@@ -19,18 +19,21 @@ import (
 type unclosing struct {
 	forgets bool // removes a client at EOF
 	crashes bool // at a reset
+	hangs   bool // at a reset, but the program does not end
+	tells   bool // sends all others a notice at a reset
 	running bool // the checker does not start it
 
 	mu           sync.Mutex // guards all below
 	members      map[net.Conn]bool
 	eofs, resets int
 	ending       string
+	deaf         bool
 }
 
 func (u *unclosing) Start(context.Context) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.ending = ""
+	u.ending, u.deaf = "", false
 	return nil
 }
 
@@ -56,10 +59,10 @@ func (u *unclosing) serve(conn net.Conn) {
 				}
 			}
 		}
-		if u.ending == "" {
-			fmt.Fprintln(conn, answer)
-		} else {
+		if u.ending != "" {
 			conn.Close()
+		} else if !u.deaf {
+			fmt.Fprintln(conn, answer)
 		}
 		u.mu.Unlock()
 	}
@@ -73,8 +76,14 @@ func (u *unclosing) serve(conn net.Conn) {
 	if u.crashes && errors.Is(lines.Err(), syscall.ECONNRESET) {
 		u.ending = "exit status 1"
 	}
+	u.deaf = u.deaf || u.hangs && errors.Is(lines.Err(), syscall.ECONNRESET)
 	if u.forgets || lines.Err() != nil {
 		delete(u.members, conn)
+	}
+	if u.tells && lines.Err() != nil {
+		for other := range u.members {
+			fmt.Fprintln(other, "Anonymous1 left")
+		}
 	}
 }
 
@@ -109,6 +118,9 @@ func (u *unclosing) check(t *testing.T, opts conform.Options) {
 	report, err := conform.Run(t.Context(), conform.Server, checks, opts)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if report.Died != "" {
+		t.Error(report.Died)
 	}
 	for _, r := range report.Results {
 		if r.Status != conform.Passed && r.Status != conform.Remark {
@@ -153,7 +165,13 @@ func TestOtherServersGetNoResets(t *testing.T) {
 	}
 }
 
-func TestResetsEndAfterACrash(t *testing.T) {
+// No check may notice what the first reset has done to the server.
+func TestHarmfulResetIsTheLast(t *testing.T) {
 	t.Parallel()
-	(&unclosing{crashes: true}).check(t, conform.Options{Only: []string{"cut-help"}})
+	for name, server := range map[string]*unclosing{"ends": {crashes: true}, "hangs": {hangs: true}, "tells": {tells: true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			server.check(t, conform.Options{Only: []string{"cut-help"}})
+		})
+	}
 }
