@@ -32,8 +32,9 @@ type host struct {
 	mu     sync.Mutex // guards all below
 	starts int
 	began  time.Time     // the last start
+	took   time.Duration // by the last start, until the program accepted a connection
 	waited time.Duration // in all restarts; only a blocked port makes them slow
-	heard  bool          // the program has accepted a connection since then
+	heard  bool          // the program has accepted a connection since the last start
 	used   bool          // a check has run since then
 	worn   bool          // a check has failed since then, and may have left something behind
 	stuck  bool          // the program accepts or answers nobody any more
@@ -59,8 +60,9 @@ func (h *host) ready(ctx context.Context, alone bool) (start int, used bool, err
 	asked := time.Now()
 	err = h.program.Start(ctx)
 	h.began = time.Now()
+	h.took = h.began.Sub(asked)
 	if h.starts > 1 { // another program may have blocked the first one
-		h.waited += h.began.Sub(asked)
+		h.waited += h.took
 	}
 	return h.starts, false, err
 }
@@ -116,6 +118,13 @@ func (h *host) replace(start int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.stuck = h.stuck || start == h.starts
+}
+
+// replaceIfQuick makes the next check start the program again if the last start took less than d.
+func (h *host) replaceIfQuick(d time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.stuck = h.stuck || h.took < d
 }
 
 // stop ends the program.
@@ -182,7 +191,9 @@ func (h *host) isLatest(start int) bool {
 func (h *host) accepted() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.heard = true
+	if !h.heard {
+		h.heard, h.took = true, h.took+time.Since(h.began)
+	}
 }
 
 // refused returns the reason if a refused connection is final. It returns nil if the

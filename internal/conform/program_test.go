@@ -247,6 +247,44 @@ func TestRepeatsOnAFreshServer(t *testing.T) {
 	}
 }
 
+// Such a server would make each check that runs alone wait for its timeout. A new start is quicker,
+// but not for every program.
+func TestFreshServerBeforeATimeout(t *testing.T) {
+	for startup, want := range map[time.Duration]int{100 * time.Millisecond: 1, 2 * time.Second: 4} {
+		synctest.Test(t, func(t *testing.T) {
+			program, timeouts := slowStarter{new(fakeProgram), startup}, 0
+			var used int32 // the last start that has had a check
+			var checks []*conform.Check
+			for id := range strings.FieldsSeq("a b c d e") {
+				c := check(id, func(t *conform.ServerT) {
+					if used == program.starts.Load() {
+						timeouts++
+						t.Fail(conform.Timeout, "a line", "nothing")
+					}
+					used = program.starts.Load()
+				})
+				c.Phase = conform.Alone
+				checks = append(checks, c)
+			}
+			report := runWith(t.Context(), t, conform.Options{Address: "127.0.0.1:1", Server: program, Timeout: 3 * time.Second}, checks...)
+			if report.Count(conform.Passed) != 5 || timeouts != want {
+				t.Errorf("a start takes %v: %d checks passed after %d timeouts; want 5 and %d", startup, report.Count(conform.Passed), timeouts, want)
+			}
+		})
+	}
+}
+
+// slowStarter is a program whose start takes some time.
+type slowStarter struct {
+	*fakeProgram
+	startup time.Duration
+}
+
+func (s slowStarter) Start(ctx context.Context) error {
+	<-time.After(s.startup)
+	return s.fakeProgram.Start(ctx)
+}
+
 // blockedProgram is one whose port is blocked after so many starts.
 type blockedProgram struct {
 	*fakeProgram

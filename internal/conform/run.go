@@ -161,6 +161,9 @@ func (r *run) one(c *Check) {
 // oneAlone is one for a check that runs alone. If it fails and the bytes do not prove why, it
 // runs again. If the run has started the server, attempt does that with a fresh one.
 func (r *run) oneAlone(c *Check) {
+	if r.frail { // on such a server, about every third check would first wait for its timeout
+		r.host.replaceIfQuick(r.opts.Timeout / 3)
+	}
 	result := r.attempt(c, c.ID)
 	if r.opts.Programs == nil && r.opts.Server == nil && result.isUnexplained() {
 		result = r.repeat(&result)
