@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/history"
 )
@@ -40,4 +42,22 @@ func TestStopWarnsOfALogThatStays(t *testing.T) {
 			t.Errorf("with a query (%v), the log is %q", isRead, logged.String())
 		}
 	}
+}
+
+// An export that runs is nearly always within a short query.
+//
+// Rules: X-4
+func TestStopWaitsForAShortQuery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logged strings.Builder
+		file := newFile(t)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		m.say("one").Stored()
+		time.AfterFunc(20*time.Millisecond, holdSnapshot(t, file))
+		m.h.Close(t.Context())
+		time.Sleep(time.Second)
+		if logged.Len() > 0 {
+			t.Errorf("the log is %q", logged.String())
+		}
+	})
 }

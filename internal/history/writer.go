@@ -26,6 +26,8 @@ const (
 	senderTime = 7 * time.Second
 	// closeTime is how long a stop goes on writing at least.
 	closeTime = time.Second
+	// queryTime is how long a stop waits for the queries of other programs. Those of an export are short.
+	queryTime = 200 * time.Millisecond
 	// retryEvery is how often a server tries to write again after a failure.
 	retryEvery = time.Second
 )
@@ -321,8 +323,10 @@ func (l *Log) Close(ctx context.Context) {
 // this name. SQLite empties its log only if no other program has the file open.
 func (l *Log) closeFile() error {
 	l.secureLog()
-	if l.present() == nil {
-		_ = l.file.emptyLog() // the warning follows
+	for until := time.Now().Add(queryTime); l.present() == nil; time.Sleep(retryTime) {
+		if !isLocked(l.file.emptyLog()) || l.file.hurry.Load() || time.Now().After(until) {
+			break // the warning follows
+		}
 	}
 	err := l.file.close()
 	if log, missing := os.Stat(l.lock.name + "-wal"); missing == nil && log.Size() > 0 {
