@@ -81,11 +81,11 @@ func TestBansExpire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	end := bans[0].Until
-	if got := bans.Line(end.Add(-1), "eve", ip("::1")); got != "cmderr banned until 2027-01-01T10:00:00Z: spam\n" {
+	end, index := bans[0].Until, bans.Index()
+	if got := index.Line(end.Add(-1), "eve", ip("::1")); got != "cmderr banned until 2027-01-01T10:00:00Z: spam\n" {
 		t.Errorf("before the end: %q", got)
 	}
-	if got := bans.Line(end, "eve", ip("::1")); got != "" || len(bans.At(end)) > 0 {
+	if got := index.Line(end, "eve", ip("::1")); got != "" || len(bans.At(end)) > 0 {
 		t.Errorf("at the end: %q, %v", got, bans.At(end))
 	}
 }

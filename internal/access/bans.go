@@ -86,15 +86,44 @@ func (b Ban) expired(now time.Time) bool { return !b.Until.IsZero() && !now.Befo
 // Bans is a list of bans. Its methods never change it, so goroutines may share one.
 type Bans []Ban
 
+// BanIndex finds the ban of a client in a long list. The zero value bans nobody.
+type BanIndex struct {
+	all     Bans
+	places  map[Target][]int // in all
+	lengths lengths
+}
+
+// Index returns an index of the bans.
+func (all Bans) Index() BanIndex {
+	x := BanIndex{all: all, places: make(map[Target][]int, len(all))}
+	for i, b := range all {
+		x.places[b.Target] = append(x.places[b.Target], i)
+		x.lengths.add(b.Target.network)
+	}
+	return x
+}
+
 // Line returns the last line for a client with this name and address, or nothing if it is not
-// banned. The name may be empty.
-func (all Bans) Line(now time.Time, name string, ip netip.Addr) string {
-	for _, b := range all {
-		if b.Target.Matches(name, ip) && !b.expired(now) {
-			return b.Line()
+// banned. The name may be empty. Of several bans, the first one counts.
+func (x *BanIndex) Line(now time.Time, name string, ip netip.Addr) string {
+	first := len(x.all)
+	look := func(t Target) {
+		for _, i := range x.places[t] {
+			if !x.all[i].expired(now) {
+				first = min(first, i)
+			}
 		}
 	}
-	return ""
+	if name != "" {
+		look(Target{name: name})
+	}
+	for network := range x.lengths.around(ip) {
+		look(Target{network: network})
+	}
+	if first == len(x.all) {
+		return ""
+	}
+	return x.all[first].Line()
 }
 
 // At returns the bans that have not expired.

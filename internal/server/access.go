@@ -23,6 +23,7 @@ func (s *Server) openGate(opts Options) (err error) {
 	if s.bans, err = access.OpenBans(s.bansFile); err != nil {
 		return &OptionError{"bans", err.Error()}
 	}
+	s.banned = s.bans.Index()
 	return nil
 }
 
@@ -44,7 +45,7 @@ func (p *place) refusal() refusal {
 // objection returns why a connection gets no session, if there is a reason. The loop calls it.
 // So no ban or reload can come between this check and the session, and a TLS client can read why.
 func (s *Server) objection(svc *service, ip netip.Addr, secure bool, at place) (why refusal, objects bool) {
-	switch ban := s.bans.Line(s.loop.Now(), "", ip); {
+	switch ban := s.banned.Line(s.loop.Now(), "", ip); {
 	case ban != "":
 		return refusal{"banned", session.Banned, ban}, true
 	case !at.taken:
@@ -92,5 +93,5 @@ func (v *visit) counted(allowed bool, flag string) bool {
 
 // Banned implements [session.Guard].
 func (v *visit) Banned(now time.Time, name string) string {
-	return v.svc.server.bans.Line(now, name, v.remote.Addr())
+	return v.svc.server.banned.Line(now, name, v.remote.Addr())
 }

@@ -25,8 +25,19 @@ type Admission struct {
 	Exempt        access.Networks // the limits for an address do not apply to them
 }
 
-func (a *Admission) allows(ip netip.Addr) bool {
-	return !a.Deny.Contains(ip) && (len(a.Allow) == 0 || a.Allow.Contains(ip))
+// rules is an [Admission] with indexes of its lists.
+type rules struct {
+	Admission
+	allow, deny, exempt access.Index
+}
+
+// indexed takes milliseconds for long lists, so the loop does not call it.
+func (a Admission) indexed() rules {
+	return rules{a, a.Allow.Index(), a.Deny.Index(), a.Exempt.Index()}
+}
+
+func (r *rules) allows(ip netip.Addr) bool {
+	return !r.deny.Contains(ip) && (r.allow.Empty() || r.allow.Contains(ip))
 }
 
 // forPage returns the admission of HTTP connections, of which a browser opens several. Proxies
@@ -57,7 +68,7 @@ type gate struct {
 
 	mu      sync.Mutex // guards the fields below, and the places
 	max     int        // in all; 0 is no limit
-	rules   Admission
+	rules   rules
 	open    int
 	guests  int // how many of them the loop does not poll
 	closing int
@@ -66,15 +77,15 @@ type gate struct {
 	connects, requests, texts access.Budgets
 }
 
-func newGate(limit int, rules Admission) *gate {
-	return &gate{max: limit, rules: rules, byIP: make(map[netip.Prefix]int)}
+func newGate(limit int, a Admission) *gate {
+	return &gate{max: limit, rules: a.indexed(), byIP: make(map[netip.Prefix]int)}
 }
 
 // set changes the limits. Places that are taken stay taken.
-func (g *gate) set(limit int, rules Admission) {
+func (g *gate) set(limit int, r rules) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.max, g.rules = limit, rules
+	g.max, g.rules = limit, r
 }
 
 // allows reports whether the lists let ip connect.
@@ -88,14 +99,14 @@ func (g *gate) allows(ip netip.Addr) bool {
 func (g *gate) affords(now time.Time, ip netip.Addr) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.rules.Exempt.Contains(ip) || g.requests.Take(now, ip, 1, g.rules.RequestRate)
+	return g.rules.exempt.Contains(ip) || g.requests.Take(now, ip, 1, g.rules.RequestRate)
 }
 
 // affordsText counts a message of size bytes from ip, and reports whether it may be sent.
 func (g *gate) affordsText(now time.Time, ip netip.Addr, size, rate int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.rules.Exempt.Contains(ip) || g.texts.Take(now, ip, size, rate)
+	return g.rules.exempt.Contains(ip) || g.texts.Take(now, ip, size, rate)
 }
 
 // place is what one connection occupies at a gate.
@@ -113,7 +124,7 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	p := place{gate: g, ip: ip, guest: guest}
-	source, limited := access.Source(ip), !g.rules.Exempt.Contains(ip)
+	source, limited := access.Source(ip), !g.rules.exempt.Contains(ip)
 	switch {
 	case !g.rules.allows(ip):
 		p.limit = notAllowed

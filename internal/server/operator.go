@@ -154,6 +154,7 @@ func (s *Server) ban(r control.Request) control.Reply {
 	reply := s.expel(r, session.Banned, ban.Line())
 	if reply.Error == "" {
 		s.bans = append(s.bans.Without(r.Target), ban)
+		s.banned = s.bans.Index()
 		reply.Bans = access.Bans{ban}
 	}
 	return reply
@@ -164,6 +165,6 @@ func (s *Server) unban(t access.Target) control.Reply {
 	if len(rest) == len(s.bans) {
 		return failure("there is no ban of %s; see parley admin bans", t)
 	}
-	s.bans = rest
+	s.bans, s.banned = rest, rest.Index()
 	return control.Reply{Bans: rest}
 }

@@ -22,10 +22,11 @@ func (s *Server) Reload(ctx context.Context, opts Options) (renewed bool, _ erro
 	if err := blocking.Call(ctx, func() error { return s.readFiles(opts) }); err != nil {
 		return false, err
 	}
+	chat, page, downloads := opts.indexed(), opts.forPage(s.proxies.HTTP).indexed(), opts.forPage(nil).indexed()
 	s.loop.Do(func() {
-		s.gate.set(s.maxConns(opts.MaxConns), opts.Admission)
+		s.gate.set(s.maxConns(opts.MaxConns), chat)
 		for _, svc := range s.services {
-			svc.reload(opts)
+			svc.reload(opts, page, downloads)
 		}
 		for p := range s.peers {
 			if !s.gate.allows(p.about().remote.Addr()) {
@@ -51,7 +52,7 @@ func (s *Server) readFiles(opts Options) error {
 }
 
 // reload changes the options that the sessions of a service share. The loop calls it.
-func (svc *service) reload(opts Options) {
+func (svc *service) reload(opts Options, page, downloads rules) {
 	if svc.private {
 		return
 	}
@@ -62,7 +63,7 @@ func (svc *service) reload(opts Options) {
 	if svc.http == nil {
 		o.IdleTimeout = opts.IdleTimeout
 	} else {
-		svc.visits.set(svc.server.maxVisits, opts.forPage(svc.server.proxies.HTTP))
-		svc.downloads.set(0, opts.forPage(nil))
+		svc.visits.set(svc.server.maxVisits, page)
+		svc.downloads.set(0, downloads)
 	}
 }

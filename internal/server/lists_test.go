@@ -1,0 +1,84 @@
+package server_test
+
+import (
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"parley/internal/access"
+	"parley/internal/server"
+)
+
+// manyNetworks returns a list as long as that of a large country.
+func manyNetworks() (all access.Networks) {
+	for i := range 1 << 16 {
+		all = append(all, netip.PrefixFrom(netip.AddrFrom4([4]byte{11, byte(i >> 8), byte(i), 0}), 24))
+	}
+	return all
+}
+
+// The whole chat waits while a reload compares each member with the lists.
+//
+// Rules: P-75
+func TestReloadWithALongList(t *testing.T) {
+	opts := options()
+	srv, addrs := start(t, opts)
+	for range 1500 {
+		join(t, addrs["chat"])
+	}
+	opts.Deny = manyNetworks()
+	for range 3 { // a busy machine may pause, but not each time
+		if longestPause(srv, func() { reload(t, srv, opts) }) < time.Second {
+			return
+		}
+	}
+	t.Error("the chat stood still for a second in each reload")
+}
+
+// longestPause returns the longest time for which the loop did not answer during do.
+func longestPause(srv *server.Server, do func()) (longest time.Duration) {
+	var pinging sync.WaitGroup
+	var done atomic.Bool
+	pinging.Go(func() {
+		for !done.Load() {
+			began := time.Now()
+			srv.Ping()
+			longest = max(longest, time.Since(began))
+		}
+	})
+	do()
+	done.Store(true)
+	pinging.Wait()
+	return longest
+}
+
+// The whole chat waits while the logins of one read are compared with the bans.
+//
+// Rules: P-11, P-75
+func TestLoginsWithManyBans(t *testing.T) {
+	bans := make(access.Bans, 1<<15)
+	for i := range bans {
+		if err := bans[i].Target.UnmarshalText(fmt.Appendf(nil, "11.0.%d.%d", i>>8, i&0xff)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	opts := options()
+	opts.Bans = filepath.Join(t.TempDir(), "bans.json")
+	if err := bans.Save(opts.Bans); err != nil {
+		t.Fatal(err)
+	}
+	_, addrs := start(t, opts)
+	alice, began := join(t, addrs["chat"]), time.Now()
+	alice.ask(strings.Repeat("login a\nlogin b\n", 2000) + "login c")
+	for range 4000 {
+		alice.line()
+	}
+	if took := time.Since(began); took > 4*time.Second {
+		t.Errorf("the logins took %v", took)
+	}
+}
