@@ -64,6 +64,10 @@ type Options struct {
 	Cluster cluster.Options
 
 	Log *slog.Logger // nil is no log
+
+	// Interrupted, if not nil, returns an error if the server is to stop. Listen calls it only once
+	// the history is open. From then on the caller must wait for Listen, or the history is not closed.
+	Interrupted func() error
 }
 
 const (
@@ -101,6 +105,13 @@ func Defaults() Options {
 
 		HistoryBackupEvery: 24 * time.Hour,
 	}
+}
+
+func (o *Options) interrupted() error {
+	if o.Interrupted == nil {
+		return nil
+	}
+	return o.Interrupted()
 }
 
 // OptionError reports an invalid option.

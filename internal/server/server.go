@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -142,6 +143,7 @@ func Listen(opts Options) (*Server, error) {
 		s.loop.Stop()
 		return nil, err
 	}
+	_ = opts.interrupted() // if so, a start that need not wait is followed by a stop in order
 	if err := s.listenWithInherited(opts); err != nil {
 		s.closeRoom(context.Background())
 		return nil, err
@@ -286,11 +288,16 @@ func (s *Server) listen(opts Options) error {
 		return nil
 	}
 	s.admin = s.administration("admin", opts.Admin, s.reports(), origins(opts))
-	if err := s.takeOver(func() error { return s.listenFor(s.admin, opts.PeerTimeout) }); err != nil {
+	err := s.takeOver(func() error {
+		if err := s.listenFor(s.admin, opts.PeerTimeout); err != nil {
+			return cmp.Or(opts.interrupted(), err)
+		}
+		return nil
+	})
+	if err != nil {
 		s.closeServices(nil)
-		return err
 	}
-	return nil
+	return err
 }
 
 // listenFor opens the listener of a service, unless that is off.
