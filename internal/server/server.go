@@ -85,8 +85,7 @@ type Server struct {
 	handshakeLogged  seldom
 	overBudget       atomic.Uint64 // refused commands
 	budgetLogged     seldom
-	memoryDrops      atomic.Uint64 // messages that inboxes lost because of the memory limit
-	memoryCuts       atomic.Uint64 // sessions disconnected because of it
+	memoryCuts       atomic.Uint64 // sessions disconnected because of the memory limit
 	reliefLogged     seldom
 	congestionLogged seldom
 

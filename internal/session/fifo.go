@@ -27,12 +27,20 @@ func (q *fifo[T]) newest() *T { return &q.items[len(q.items)-1] }
 
 func (q *fifo[T]) push(v T) {
 	// Moving the rest only when most is free costs each item one move.
-	if len(q.items) == cap(q.items) && q.head > len(q.items)/2 {
-		n := copy(q.items, q.items[q.head:])
-		clear(q.items[n:])
-		q.items, q.head = q.items[:n], 0
+	if q.full() && q.head > len(q.items)/2 {
+		q.compact()
 	}
 	q.items = append(q.items, v)
+}
+
+// full reports whether the slice has no room behind the newest item.
+func (q *fifo[T]) full() bool { return len(q.items) == cap(q.items) }
+
+// compact moves the items to the beginning of the slice.
+func (q *fifo[T]) compact() {
+	n := copy(q.items, q.items[q.head:])
+	clear(q.items[n:])
+	q.items, q.head = q.items[:n], 0
 }
 
 // room returns up to how many items push never needs a larger slice.

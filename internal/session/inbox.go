@@ -9,10 +9,12 @@ import (
 type inbox struct {
 	maxLines int
 	maxBytes int
+	level    int // if not 0, the memory beyond which it drops lines instead of growing; see [Memory]
 
 	lines fifo[hub.Line]
 	bytes int
 	held  int // bytes of memory that lines refer to, as if no other inbox shared it
+	shed  int // lines dropped because of level, until the session counts them
 }
 
 // size returns the memory that the inbox holds, in bytes.
@@ -37,12 +39,31 @@ func (b *inbox) add(lines []hub.Line, mayGrow bool) (dropped int) {
 		for ; b.lines.len() >= most; dropped++ {
 			b.drop()
 		}
+		b.shed += b.makeRoom(cap(line.Bytes))
 		b.lines.push(line)
 		b.held += cap(line.Bytes)
 		b.bytes += len(line.Bytes)
 		for ; b.bytes > b.maxBytes; dropped++ {
 			b.drop()
 		}
+	}
+	return dropped
+}
+
+// makeRoom drops the oldest lines, so that one more of this size does not take the inbox above its
+// level. It returns their number.
+func (b *inbox) makeRoom(size int) (dropped int) {
+	if b.level == 0 {
+		return 0
+	}
+	if b.lines.full() && b.size()+b.lines.size() > b.level { // a full slice may double
+		for room := max(b.lines.len()/8, 1); b.lines.head < room && b.lines.len() > fewLines; dropped++ {
+			b.drop()
+		}
+		b.lines.compact()
+	}
+	for ; b.size()+size > b.level && b.lines.len() > fewLines; dropped++ {
+		b.drop()
 	}
 	return dropped
 }
