@@ -57,7 +57,8 @@ func (svc *service) reload(opts Options, page, downloads rules) {
 		return
 	}
 	o := &svc.opts
-	o.Jokes, o.Tokens = opts.Jokes, opts.Tokens
+	o.Jokes = opts.Jokes
+	o.SetTokens(opts.Tokens)
 	o.SpamRate, o.SpamBlock, o.TextRate = opts.SpamRate, opts.SpamBlock, opts.TextRate
 	o.InboxLimit, o.InboxBytes = opts.InboxLimit, opts.InboxBytes
 	if svc.http == nil {

@@ -2,7 +2,6 @@ package session
 
 import (
 	"crypto/sha256"
-	"crypto/subtle"
 	"time"
 
 	"parley/proto"
@@ -55,7 +54,7 @@ func (s *Session) unlock(now time.Time, c proto.Command) {
 	switch {
 	case c.Verb != proto.Token:
 		s.Reply(proto.CmdTokenRequired)
-	case isAmong(c.Text, s.opts.Tokens):
+	case s.opts.isToken(c.Text):
 		s.locked, s.behind = false, proto.TokenOK
 		s.listen(now)
 		s.ask(now, Ask{Kind: Join})
@@ -67,12 +66,17 @@ func (s *Session) unlock(now time.Time, c proto.Command) {
 	}
 }
 
-// isAmong compares hashes, so that its time does not show how close a guess or its length is.
-func isAmong(guess []byte, tokens []string) bool {
-	got, found := sha256.Sum256(guess), 0
-	for _, token := range tokens {
-		want := sha256.Sum256([]byte(token))
-		found |= subtle.ConstantTimeCompare(got[:], want[:])
+// SetTokens replaces [Options.Tokens] while sessions exist.
+func (o *Options) SetTokens(tokens []string) { o.Tokens, o.hashes = tokens, nil }
+
+// isToken looks for a hash, so that its time does not show how close a guess or its length is. Nor does
+// it grow with the number of tokens, because the whole chat waits for it.
+func (o *Options) isToken(guess []byte) bool {
+	if o.hashes == nil {
+		o.hashes = make(map[[sha256.Size]byte]bool, len(o.Tokens))
+		for _, token := range o.Tokens {
+			o.hashes[sha256.Sum256([]byte(token))] = true
+		}
 	}
-	return found == 1
+	return o.hashes[sha256.Sum256(guess)]
 }

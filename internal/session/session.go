@@ -6,6 +6,7 @@ package session
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"time"
 
 	"parley/internal/hub"
@@ -25,6 +26,8 @@ type Options struct {
 	Jokes      []string      // at least one; printable ASCII, none empty (P-16)
 	Tokens     []string      // if there are any, a peer must present one
 	Congested  func() bool   // calls [Congested] with all sessions; nil is never (P-71d)
+
+	hashes map[[sha256.Size]byte]bool // of Tokens; nil before the first guess
 }
 
 // Session is one peer. It begins with [Session.Init]. Then its driver calls its
