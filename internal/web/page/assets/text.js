@@ -156,11 +156,11 @@ export const harmless = (text) => text.replace(controls, "?");
  */
 export const plain = (text) => text.replace(directions, "");
 
-const rightToLeft = /(?=[\p{L}\p{N}])[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]/u;
+const rightToLeft = /[[\p{L}\p{N}]&&[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]]/v;
 /** Only ASCII and visible letters separate words. Any other character may have no width, such as U+FFFC. */
 const gap = String.raw`(?:(?![ -~])[\P{L}\p{DI}])`;
-/** It tries only the first mark of a gap. Otherwise it would read the gap again for each one. */
-const splitWord = new RegExp(String.raw`[\w\p{LC}](?:(?!\p{Bidi_Control})${gap})*\p{Bidi_Control}${gap}*[\w\p{LC}]`, "u");
+/** It reads only around the marks, because a whole text would take milliseconds. A long gap may hide a word. */
+const splitWord = new RegExp(String.raw`\p{Bidi_Control}(?<=[\w\p{LC}]${gap}{1,20}|${gap}{20})(?:${gap}{0,20}[\w\p{LC}]|${gap}{20})`, "u");
 
 /** Within more than 60 nested changes of direction, browsers ignore the direction of a link. */
 const maxDirections = 50;

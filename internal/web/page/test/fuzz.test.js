@@ -119,6 +119,14 @@ for (const [name, work] of Object.entries(functions)) {
   });
 }
 
+test("a mark of direction does not make the rest of a text slow", () => {
+  const least = (text) => Math.min(...Array.from({ length: 5 }, () => cost(() => Array(100).fill(text).map(ordered))));
+  for (const rest of ["a", "\t"].map((unit) => `${unit.repeat(16_000)} \u05d0`)) {
+    const [without, marked] = [least(`a${rest}`), least(`a\u200e${rest}`)];
+    assert.ok(marked < 5 * without + 20, `${marked} ms, and ${without} ms without the mark`);
+  }
+});
+
 test("many marks of direction cost no more than one", () => {
   const least = (marks) => {
     const text = `a${"\u200f".repeat(marks)}${"¡".repeat(8000)} \u05d0`;

@@ -164,7 +164,7 @@ test("texts that fit together are not folded earlier, however many they are", ()
 });
 
 test("marks of direction cannot reverse a word with the help of other invisible characters", () => {
-  for (const gap of ["", "\ufff9", "\u200a", "\ufffc", "\u202f", "\u0300", "\u3164"]) {
+  for (const gap of ["", "\ufff9", "\u200a", "\ufffc", "\u202f", "\u0300", "\u3164", "\u200a".repeat(100)]) {
     for (const word of ["exe", "да"]) assert.doesNotMatch(ordered(`א ${[...word].join(`\u200f${gap}`)}`), /\u200f/);
   }
 });
