@@ -54,6 +54,19 @@ func TestMenuPaste(t *testing.T) {
 	hears(t, bot, client.Message{Text: strings.Repeat("本", 1500)})
 }
 
+// If CR LF were two lines, the second would be the text, and the text would be a choice.
+func TestMenuTakesCRLFForOneEnter(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot, c := joinBot(t, address), newConsole(t, "", "menu", address)
+	c.shows("Your choice:")
+	c.await("bracketed paste", c.marksPastes)
+	c.press("1\r4\r\n")
+	c.shows("Your message to all:")
+	c.press("9\r\n")
+	hears(t, bot, client.Message{Text: "9"})
+}
+
 func TestMenuRestoresTerminal(t *testing.T) {
 	t.Parallel()
 	for keys, code := range map[string]int{"9\r": exitOK, "\x04": exitOK, "\x03": exitInterrupted, "": exitInterrupted} {

@@ -58,13 +58,15 @@ func Edit(in *os.File, out io.Writer, interrupt func()) (*Editor, error) {
 
 // listen reads all the time, so Ctrl+C and Ctrl+Z also work while the program is busy.
 func (e *Editor) listen(keys *Keys, interrupt func()) {
+	var key string
 	for err := error(nil); err == nil; {
-		var key string
-		switch key, err = keys.next(); key {
-		case ctrlC:
+		previous := key
+		switch key, err = keys.next(); {
+		case key == ctrlC:
 			interrupt()
-		case ctrlZ:
+		case key == ctrlZ:
 			e.Suspend()
+		case previous == "\r" && key == "\n": // CR LF is one Enter
 		default:
 			if n := e.keys.Add(1); key == "\r" || key == "\n" {
 				e.ended.Store(n)
