@@ -115,3 +115,22 @@ func TestEndOfWireComesIntoSight(t *testing.T) {
 		t.Errorf("%.0f pixels are below the view", below)
 	}
 }
+
+// TestTallLogSkipsNoMessages reads page by page in a log that shows 200 messages at once.
+func TestTallLogSkipsNoMessages(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.open(1400, 5400), s.dial()
+	c.lines(0, 400)
+	tb.waitText("line 399")
+	tb.run(`document.querySelector("#log").scrollTop = 0`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	c.lines(400, 2000)
+	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+	for range 8 {
+		tb.run(`document.querySelector("#log").scrollTop += 4000`)
+		tb.do(twoFrames, twoFrames)
+	}
+	if get[bool](tb, following) {
+		t.Error("the log has jumped to its end")
+	}
+}

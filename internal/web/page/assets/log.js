@@ -23,6 +23,8 @@ const nearTop = 600;
 const maxDrawn = 1000;
 /** It draws another part of the conversation when the user is within this many messages of an edge. */
 const nearEdge = 150;
+/** A message is at least this high, in pixels. */
+const minHeight = 26;
 
 export class LogView {
   /** @type {Map<Message, { element: HTMLElement, classes: string }>} */
@@ -167,7 +169,8 @@ export class LogView {
     const [first] = this.#drawn.keys();
     const at = shown && messages.includes(shown) ? messages.indexOf(shown) : messages.length;
     let start = messages.indexOf(first);
-    if (at < start + nearEdge || at > start + maxDrawn - nearEdge) start = at - maxDrawn / 2;
+    const inView = Math.min(this.#box.clientHeight / minHeight, maxDrawn / 3);
+    if (at < start + nearEdge || at + inView > start + maxDrawn - nearEdge) start = at - maxDrawn / 2;
     return Math.max(0, Math.min(start, messages.length - maxDrawn));
   }
 
