@@ -77,7 +77,7 @@ func probeReset(t *ServerT, alice, bob *Peer) {
 	}()
 	_, _ = bob.nextExcept(Silence, skipAll) // what the last checks have sent
 	alice.Reset()
-	if _, err := bob.nextExcept(Silence, skipNone); err == nil {
+	if _, err := bob.nextExcept(Silence, IsHelp); err == nil { // a server may answer his EOF without end
 		return
 	}
 	carol := t.Dial("carol")

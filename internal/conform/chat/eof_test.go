@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"parley/internal/conform"
 	"parley/internal/conform/chat"
@@ -21,6 +22,7 @@ type unclosing struct {
 	crashes bool // at a reset
 	hangs   bool // at a reset, but the program does not end
 	tells   bool // sends all others a notice at a reset
+	refuses bool // takes EOF for an unknown command, again and again
 	running bool // the checker does not start it
 
 	mu           sync.Mutex // guards all below
@@ -65,6 +67,12 @@ func (u *unclosing) serve(conn net.Conn) {
 			fmt.Fprintln(conn, answer)
 		}
 		u.mu.Unlock()
+	}
+	for u.refuses && lines.Err() == nil {
+		if _, err := fmt.Fprintln(conn, "cmderr command not supported"); err != nil {
+			break
+		}
+		<-time.After(conform.Gap)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -141,6 +149,16 @@ func TestServerThatIgnoresEOFGetsResets(t *testing.T) {
 				t.Errorf("%d clients left with EOF, and only %d with a reset", server.eofs, server.resets)
 			}
 		})
+	}
+}
+
+// The answers to a half-closed client are no notices of a reset.
+func TestServerThatAnswersEOFGetsResets(t *testing.T) {
+	t.Parallel()
+	server := &unclosing{refuses: true}
+	server.check(t, conform.Options{Only: []string{"cut-help"}})
+	if server.eofs > server.resets {
+		t.Errorf("%d clients left with EOF, and only %d with a reset", server.eofs, server.resets)
 	}
 }
 
