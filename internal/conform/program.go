@@ -20,6 +20,9 @@ type ServerProgram interface {
 	Output() (last, ending string)
 	// Elsewhere returns another address at which the program listens, or "".
 	Elsewhere() string
+	// Works reports whether a thread of the program runs at this moment, or waits for a processor.
+	// Not every system shows that.
+	Works() (works, known bool)
 	// Stop ends the program and all its descendants.
 	Stop()
 }
@@ -125,6 +128,13 @@ func (h *host) replaceIfQuick(d time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.stuck = h.stuck || h.took < d
+}
+
+// works is [ServerProgram.Works].
+func (h *host) works() (works, known bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.program.Works()
 }
 
 // stop ends the program.
