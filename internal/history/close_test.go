@@ -55,7 +55,7 @@ func TestStopWaitsForAShortQuery(t *testing.T) {
 		m.say("one").Stored()
 		time.AfterFunc(20*time.Millisecond, holdSnapshot(t, file))
 		m.h.Close(t.Context())
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) //nolint:forbidigo // in a bubble
 		if logged.Len() > 0 {
 			t.Errorf("the log is %q", logged.String())
 		}
