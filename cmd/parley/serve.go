@@ -167,7 +167,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	level.Set(f.level())
 	f.opts.Log = f.logger(log, level)
 	boardPath := f.openBoard()
-	f.opts.Interrupted = ctx.Err // see interruptible
+	f.opts.Starting = ctx // see interruptible
 	srv, err := listen(f.opts)
 	if err != nil {
 		return f.explain(err)

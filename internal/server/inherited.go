@@ -15,14 +15,14 @@ import (
 type inherited []*net.TCPListener
 
 // listen takes the listener that has this address, or opens one.
-func (in *inherited) listen(address string, silence time.Duration) (*wire.Listener, error) {
+func (in *inherited) listen(ctx context.Context, address string, silence time.Duration) (*wire.Listener, error) {
 	for i, ln := range *in {
 		if hasAddress(ln, address) {
 			*in = slices.Delete(*in, i, i+1)
 			return wire.Adopt(ln, silence)
 		}
 	}
-	return wire.Listen(context.Background(), address, silence)
+	return wire.Listen(ctx, address, silence)
 }
 
 // hasAddress compares the hosts too: a service for loopback must not get a public listener.
@@ -40,9 +40,9 @@ func hasAddress(ln *net.TCPListener, address string) bool {
 
 // listenWithInherited opens all listeners or none. An inherited listener without a service is an
 // error, because its clients would wait forever.
-func (s *Server) listenWithInherited(opts Options) error {
+func (s *Server) listenWithInherited(ctx context.Context, opts Options) error {
 	s.inherited = slices.Clone(opts.Inherited)
-	err := s.listen(opts)
+	err := s.listen(ctx, opts)
 	if len(s.inherited) == 0 {
 		return err
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	_ "embed"
 	"fmt"
 	"log/slog"
@@ -65,9 +66,9 @@ type Options struct {
 
 	Log *slog.Logger // nil is no log
 
-	// Interrupted, if not nil, returns an error if the server is to stop. Listen calls it only once
+	// Starting, if not nil, ends when the server is to stop. Listen uses it only once
 	// the history is open. From then on the caller must wait for Listen, or the history is not closed.
-	Interrupted func() error
+	Starting context.Context //nolint:containedctx // only a part of Listen may use it
 }
 
 const (
@@ -105,13 +106,6 @@ func Defaults() Options {
 
 		HistoryBackupEvery: 24 * time.Hour,
 	}
-}
-
-func (o *Options) interrupted() error {
-	if o.Interrupted == nil {
-		return nil
-	}
-	return o.Interrupted()
 }
 
 // OptionError reports an invalid option.

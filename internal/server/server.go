@@ -142,9 +142,11 @@ func Listen(opts Options) (*Server, error) {
 		s.loop.Stop()
 		return nil, err
 	}
-	_ = opts.interrupted() // if so, a start that need not wait is followed by a stop in order
-	if err := s.listenWithInherited(opts); err != nil {
-		s.closeRoom(context.Background())
+	ctx := cmp.Or(opts.Starting, context.Background())
+	_ = ctx.Err() // if it has ended, a start that need not wait is followed by a stop in order
+	if err := s.listenWithInherited(ctx, opts); err != nil {
+		s.stopAccepting()
+		s.closeRoom(s.accepting) // it has ended, so the history does not wait long for a locked file
 		return nil, err
 	}
 	return s, nil
@@ -268,14 +270,14 @@ func (s *Server) maxConns(asked int) int {
 }
 
 // listen opens all listeners or none.
-func (s *Server) listen(opts Options) error {
+func (s *Server) listen(ctx context.Context, opts Options) error {
 	secure := s.chat("tls", "tls-listen", opts.TLSListen)
 	secure.opts.Transport = 2 * maxRecord
 	if secure.secure = s.secure; s.secure == nil {
 		secure.address = Off
 	}
 	for _, svc := range []*service{s.chat("chat", "listen", opts.Listen), secure, s.sum(opts.Sum), s.browsers(opts), s.administration("board", opts.Board, opts.BoardPage, origins(opts))} {
-		err := s.listenFor(svc, opts.PeerTimeout)
+		err := s.listenFor(ctx, svc, opts.PeerTimeout)
 		if errors.Is(err, syscall.EADDRINUSE) && svc.name == "web" && opts.Web == "" { // the page's address is only a default
 			s.log.Warn("no web page: its port is taken; give --web another one, or off", "address", svc.address)
 		} else if err != nil {
@@ -288,8 +290,8 @@ func (s *Server) listen(opts Options) error {
 	}
 	s.admin = s.administration("admin", opts.Admin, s.reports(), origins(opts))
 	err := s.takeOver(func() error {
-		if err := s.listenFor(s.admin, opts.PeerTimeout); err != nil {
-			return cmp.Or(opts.interrupted(), err)
+		if err := s.listenFor(ctx, s.admin, opts.PeerTimeout); err != nil {
+			return cmp.Or(ctx.Err(), err)
 		}
 		return nil
 	})
@@ -300,11 +302,11 @@ func (s *Server) listen(opts Options) error {
 }
 
 // listenFor opens the listener of a service, unless that is off.
-func (s *Server) listenFor(svc *service, silence time.Duration) (err error) {
+func (s *Server) listenFor(ctx context.Context, svc *service, silence time.Duration) (err error) {
 	if svc.address == Off {
 		return nil
 	}
-	if svc.listener, err = s.inherited.listen(svc.address, silence); err != nil {
+	if svc.listener, err = s.inherited.listen(ctx, svc.address, silence); err != nil {
 		return listenError(svc.option, svc.address, err)
 	}
 	if !svc.polled() {
