@@ -87,10 +87,10 @@ func (s *Server) relieve() {
 	for p := range s.peers {
 		p.Touch()
 	}
-	s.stats.MemoryDrops.Add(uint64(r.Dropped))
+	s.memoryDrops.Add(uint64(r.Dropped))
 	cut := s.memoryCuts.Add(uint64(r.Disconnected))
 	if s.reliefLogged.due() {
 		s.log.Warn("memory limit reached: the largest inboxes lost messages, or the largest outboxes were disconnected",
-			"messages_dropped_so_far", s.stats.MemoryDrops.Load(), "disconnected_so_far", cut, "held_bytes", s.sessions.Memory.Held())
+			"messages_dropped_so_far", s.memoryDrops.Load(), "disconnected_so_far", cut, "held_bytes", s.sessions.Memory.Held())
 	}
 }

@@ -88,3 +88,26 @@ func TestMemoryLimit(t *testing.T) {
 		t.Errorf("the log:\n%s", got)
 	}
 }
+
+// Inboxes that fill slowly lose no message without a warning.
+//
+// Rules: P-74
+func TestSlowLossesAreLogged(t *testing.T) {
+	var log bytes.Buffer // read when the server has stopped
+	opts := options()
+	opts.SpamRate, opts.MemoryLimit = 0, 32<<20
+	opts.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	const members = 230
+	srv, addrs := start(t, opts)
+	talker := join(t, addrs["chat"])
+	for range members {
+		join(t, addrs["chat"]).expect("sync", "modeok")
+	}
+	for range 1000 {
+		talker.expect("msg hello", fmt.Sprint("msgok ", members))
+	}
+	srv.Close()
+	if got := log.String(); !strings.Contains(got, "memory limit reached") {
+		t.Errorf("the log:\n%s", got)
+	}
+}

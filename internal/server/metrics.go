@@ -95,7 +95,7 @@ func (s *Server) registerSessions(r registry) {
 			return held
 		})
 	r.gauge("parley_held_limit_bytes", "Limit of parley_held_bytes, a share of --memory-limit.", s.sessions.Memory.Limit)
-	r.counter("parley_memory_drops_total", "Oldest messages of the largest inboxes, dropped at the memory limit.", s.stats.MemoryDrops.Load)
+	r.counter("parley_memory_drops_total", "Oldest messages of the largest inboxes, dropped at the memory limit.", s.memoryDrops.Load)
 }
 
 func (s *Server) registerLines(r registry) {

@@ -85,7 +85,8 @@ type Server struct {
 	handshakeLogged  seldom
 	overBudget       atomic.Uint64 // refused commands
 	budgetLogged     seldom
-	memoryCuts       atomic.Uint64 // sessions disconnected because of the memory limit
+	memoryDrops      atomic.Uint64 // messages that inboxes lost because of the memory limit
+	memoryCuts       atomic.Uint64 // sessions disconnected because of it
 	reliefLogged     seldom
 	congestionLogged seldom
 

@@ -372,13 +372,13 @@ func (s *Session) settled(now time.Time, a Ask, newest int64) (done bool) {
 // answerInbox answers with the number of messages in the inbox and the messages, as one
 // block (P-53).
 func (s *Session) answerInbox() {
-	var messages []hub.Line
+	var messages chain
 	if s.inbox != nil {
-		messages = s.inbox.lines.all()
+		messages = s.inbox.lines
 		s.inbox, s.aside = nil, 0
 	}
-	s.out.push(owned(proto.AppendInbox(nil, len(messages))), s.limits)
-	for _, m := range messages {
+	s.out.push(owned(proto.AppendInbox(nil, messages.len())), s.limits)
+	for m := range messages.all() {
 		s.out.push(owned(onWire(m, s.stamped)), s.limits)
 	}
 }

@@ -1,9 +1,6 @@
 package session
 
-import (
-	"slices"
-	"unsafe"
-)
+import "unsafe"
 
 // fifo is a queue in one slice. The zero value is an empty queue. An empty queue holds
 // next to no memory.
@@ -27,24 +24,13 @@ func (q *fifo[T]) newest() *T { return &q.items[len(q.items)-1] }
 
 func (q *fifo[T]) push(v T) {
 	// Moving the rest only when most is free costs each item one move.
-	if q.full() && q.head > len(q.items)/2 {
-		q.compact()
+	if len(q.items) == cap(q.items) && q.head > len(q.items)/2 {
+		n := copy(q.items, q.items[q.head:])
+		clear(q.items[n:])
+		q.items, q.head = q.items[:n], 0
 	}
 	q.items = append(q.items, v)
 }
-
-// full reports whether the slice has no room behind the newest item.
-func (q *fifo[T]) full() bool { return len(q.items) == cap(q.items) }
-
-// compact moves the items to the beginning of the slice.
-func (q *fifo[T]) compact() {
-	n := copy(q.items, q.items[q.head:])
-	clear(q.items[n:])
-	q.items, q.head = q.items[:n], 0
-}
-
-// room returns up to how many items push never needs a larger slice.
-func (q *fifo[T]) room() int { return cap(q.items) / 2 }
 
 // pop removes the oldest item.
 func (q *fifo[T]) pop() {
@@ -64,11 +50,5 @@ func (q *fifo[T]) reset() {
 	q.items, q.head = q.items[:0], 0
 }
 
-// size returns the memory of the slice, without what its items refer to. leastSize is
-// the size after fit.
+// size returns the memory of the slice, without what its items refer to.
 func (q *fifo[T]) size() int { return cap(q.items) * int(unsafe.Sizeof(*new(T))) }
-
-func (q *fifo[T]) leastSize() int { return q.len() * int(unsafe.Sizeof(*new(T))) }
-
-// fit releases unused capacity.
-func (q *fifo[T]) fit() { q.items, q.head = slices.Clone(q.all()), 0 }

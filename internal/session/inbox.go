@@ -9,12 +9,10 @@ import (
 type inbox struct {
 	maxLines int
 	maxBytes int
-	level    int // if not 0, the memory beyond which it drops lines instead of growing; see [Memory]
 
-	lines fifo[hub.Line]
+	lines chain
 	bytes int
 	held  int // bytes of memory that lines refer to, as if no other inbox shared it
-	shed  int // lines dropped because of level, until the session counts them
 }
 
 // size returns the memory that the inbox holds, in bytes.
@@ -24,11 +22,11 @@ func (b *inbox) size() int { return b.held + b.lines.size() }
 const fewLines = 10
 
 // add stores lines and returns how many others it has dropped for them. Unless mayGrow is set, it
-// drops as many as it must to stay within its slice.
+// drops as many as it must to stay within its number of lines.
 func (b *inbox) add(lines []hub.Line, mayGrow bool) (dropped int) {
 	most := b.maxLines
 	if !mayGrow {
-		most = min(most, max(b.lines.room(), fewLines))
+		most = min(most, max(b.lines.len(), fewLines))
 	}
 	// Lines that would be dropped at once need not be added.
 	if dropped = len(lines) - most; dropped > 0 {
@@ -39,7 +37,6 @@ func (b *inbox) add(lines []hub.Line, mayGrow bool) (dropped int) {
 		for ; b.lines.len() >= most; dropped++ {
 			b.drop()
 		}
-		b.shed += b.makeRoom(cap(line.Bytes))
 		b.lines.push(line)
 		b.held += cap(line.Bytes)
 		b.bytes += len(line.Bytes)
@@ -50,43 +47,20 @@ func (b *inbox) add(lines []hub.Line, mayGrow bool) (dropped int) {
 	return dropped
 }
 
-// makeRoom drops the oldest lines, so that one more of this size does not take the inbox above its
-// level. It returns their number.
-func (b *inbox) makeRoom(size int) (dropped int) {
-	if b.level == 0 {
-		return 0
-	}
-	if b.lines.full() && b.size()+b.lines.size() > b.level { // a full slice may double
-		for room := max(b.lines.len()/8, 1); b.lines.head < room && b.lines.len() > fewLines; dropped++ {
-			b.drop()
-		}
-		b.lines.compact()
-	}
-	for ; b.size()+size > b.level && b.lines.len() > fewLines; dropped++ {
-		b.drop()
-	}
-	return dropped
-}
-
 // drop removes the oldest line.
 func (b *inbox) drop() {
-	line := b.lines.oldest().Bytes
+	line := b.lines.pop().Bytes
 	b.bytes -= len(line)
 	b.held -= cap(line)
-	b.lines.pop()
 }
 
 // trim drops the oldest lines until the inbox holds at most size bytes of memory. It
 // returns how many it has dropped.
 func (b *inbox) trim(size int) (dropped int) {
-	if b.size() <= size {
-		return 0
-	}
-	for b.lines.len() > 0 && b.held+b.lines.leastSize() > size {
+	for b.lines.dropSpare(); b.size() > size; dropped++ {
 		b.drop()
-		dropped++
+		b.lines.dropSpare()
 	}
-	b.lines.fit()
 	return dropped
 }
 

@@ -17,9 +17,6 @@ type Memory struct {
 	held   int
 	asked  bool          // full was called, and Relieve will follow
 	shared map[*byte]int // the number of outboxes that hold a long answer, by its first byte
-	// level is the size to which Relieve has reduced the largest inboxes, or 0. While memory is short,
-	// none grows beyond it. Otherwise a few messages would cause the next relief, which copies them all.
-	level int
 }
 
 // NewMemory returns a Memory with a limit in bytes. Above the limit it calls full once,
@@ -48,23 +45,12 @@ func (m *Memory) Limit() int { return m.limit }
 // driver, which can bring a thousand messages to every inbox.
 func (m *Memory) overrun() bool { return m != nil && m.held/2 > m.limit }
 
-// inboxLevel returns the size beyond which no inbox may grow now, or 0.
-func (m *Memory) inboxLevel() int {
-	if m == nil {
-		return 0
-	}
-	return m.level
-}
-
 // add counts n more bytes.
 func (m *Memory) add(n int) {
 	if m == nil {
 		return
 	}
-	if m.held += n; m.held < m.limit-m.limit/4 {
-		m.level = 0
-	}
-	if m.held > m.limit && !m.asked {
+	if m.held += n; m.held > m.limit && !m.asked {
 		m.asked = true
 		m.full()
 	}

@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"parley/internal/hub"
+	"parley/proto"
 )
 
 // A fifo behaves like a plain slice, and an empty one holds no memory.
@@ -82,7 +83,7 @@ func text(lines []hub.Line) string {
 
 // take empties an inbox.
 func take(b *inbox) []hub.Line {
-	lines := b.lines.all()
+	lines := slices.Collect(b.lines.all())
 	*b = inbox{maxLines: b.maxLines, maxBytes: b.maxBytes}
 	return lines
 }
@@ -113,7 +114,7 @@ func TestInboxKeepsTheNewest(t *testing.T) {
 		t.Errorf("five lines at once: %q", got)
 	}
 	if dropped := b.add(linesOf("much too long\n"), true); dropped != 1 || b.lines.len() != 0 || b.bytes != 0 {
-		t.Errorf("a line that is too long alone: %q, %d bytes", text(b.lines.all()), b.bytes)
+		t.Errorf("a line that is too long alone: %q, %d bytes", text(take(&b)), b.bytes)
 	}
 }
 
@@ -129,7 +130,7 @@ func TestTrimInbox(t *testing.T) {
 	if b.size() < 100*each {
 		t.Errorf("100 lines hold %d bytes, want %d", b.size(), 100*each)
 	}
-	if dropped := b.trim(60 * each); dropped != 40 || b.lines.len() != 60 || b.size() > 70*each {
+	if dropped := b.trim(65 * each); dropped != 40 || b.lines.len() != 60 || b.size() > 65*each {
 		t.Errorf("%d dropped, %d left in %d bytes", dropped, b.lines.len(), b.size())
 	}
 }
@@ -276,5 +277,28 @@ func TestNoCopiesFarAboveTheLimit(t *testing.T) {
 	o.hearNoMore(false, m)
 	if e := o.queue.newest(); &e.bytes[0] != &message[0] || int(e.own) < cap(message) {
 		t.Errorf("the message is copied, or only %d bytes of its array count", e.own)
+	}
+}
+
+func TestChainAgreesWithASlice(t *testing.T) {
+	if size := unsafe.Sizeof(link{}); size > linkSize || size <= linkSize*7/8 {
+		t.Errorf("a link has %d bytes", size)
+	}
+	var c chain
+	var want []int64
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range int64(20_000) {
+		if len(want) == 0 || random.IntN(100) > 48+len(want)/10 {
+			c.push(hub.Line{Stamp: proto.Stamp{ID: i}})
+			want = append(want, i)
+		} else if got := c.pop().Stamp.ID; got == want[0] {
+			want = want[1:]
+		} else {
+			t.Fatalf("got %d, want %d", got, want[0])
+		}
+		same := slices.EqualFunc(slices.Collect(c.all()), want, func(l hub.Line, id int64) bool { return l.Stamp.ID == id })
+		if spare := c.size()/linkSize*linkLines - c.len(); !same || spare < 0 || spare >= 3*linkLines {
+			t.Fatalf("step %d: %d lines in %d bytes, the same: %v", i, c.len(), c.size(), same)
+		}
 	}
 }

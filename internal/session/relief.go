@@ -67,7 +67,6 @@ func (m *Memory) relieve(now time.Time, sessions []Holder) (r Relief) {
 		for _, h := range holdings {
 			r.Dropped += h.trimInbox(level)
 		}
-		m.level = level
 	}
 	slices.SortFunc(holdings, func(a, b holding) int { return cmp.Compare(b.waiting, a.waiting) })
 	excess := min(m.held-goal, outboxes-half)

@@ -2,11 +2,13 @@ package session_test
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 )
 
-// A relief copies all large inboxes, and the whole chat waits for that. So the next short messages
-// must not cause another one.
+// The whole chat waits for a relief. So the next one comes only when messages have filled the eighth
+// that it has freed.
 //
 // Rules: P-74
 func TestReliefLasts(t *testing.T) {
@@ -21,12 +23,85 @@ func TestReliefLasts(t *testing.T) {
 	reliefs := 0
 	for range messages {
 		talker.expect("msg hi\n", fmt.Sprint("msgok ", members))
-		if r.relieve().Dropped > 0 {
+		if r.full {
 			reliefs++
 		}
+		r.relieve()
 	}
-	if reliefs == 0 || reliefs > 3 {
+	if reliefs == 0 || reliefs > members*messages*80/(1<<20/8) {
 		t.Errorf("%d reliefs", reliefs)
+	}
+	r.endAll()
+}
+
+// withInboxes returns a room with a limit on memory, a talker, and members in sync mode.
+func withInboxes(t *testing.T, limit, members int) (r *room, talker *peer) {
+	t.Helper()
+	r = newRoom(t)
+	r.opts.SpamRate, r.opts.InboxLimit = 0, 1000
+	r.limitMemory(limit)
+	talker = r.join()
+	talker.expect("login a\n", "loginok")
+	for range members {
+		r.join().expect("sync\n", "modeok")
+	}
+	return r, talker
+}
+
+// Unused capacity, which a relief frees, must not come back at once.
+//
+// Rules: P-74
+func TestReliefLastsWithAnyNumberOfInboxes(t *testing.T) {
+	for members := 46; members <= 60; members += 2 {
+		r, talker := withInboxes(t, 4<<20, members)
+		reliefs := 0
+		for range 2000 {
+			if talker.expect("msg h\n", fmt.Sprint("msgok ", members)); r.full {
+				reliefs++
+			}
+			r.relieve()
+		}
+		if reliefs > 8 {
+			t.Errorf("%d members: %d reliefs", members, reliefs)
+		}
+		r.endAll()
+	}
+}
+
+// Rules: P-74
+func TestNewInboxLosesNothingBelowTheLimit(t *testing.T) {
+	const members, messages = 100, 40
+	r, talker := withInboxes(t, 4<<20, members)
+	for range 1000 {
+		talker.expect("msg hello\n", fmt.Sprint("msgok ", members))
+		r.relieve()
+	}
+	bob := r.join()
+	bob.expect("login bob\nsync\n", "loginok", "modeok")
+	for range messages {
+		talker.expect("privmsg bob "+strings.Repeat("x", 2000)+"\n", "msgok 1")
+		r.relieve()
+	}
+	bob.send("inbox\n")
+	if got, _, _ := strings.Cut(bob.heard(), "\n"); got != fmt.Sprint("inbox ", messages) {
+		t.Errorf("got %q", got)
+	}
+	r.endAll()
+}
+
+// Rules: P-74
+func TestLongMessageDisplacesOnlyItsSize(t *testing.T) {
+	const members = 100
+	r, talker := withInboxes(t, 4<<20, members-1)
+	last := r.join()
+	last.expect("sync\n", "modeok")
+	for _, text := range append(slices.Repeat([]string{"h"}, 1000), strings.Repeat("x", 12_000)) {
+		talker.expect("msg "+text+"\n", fmt.Sprint("msgok ", members))
+		r.relieve()
+	}
+	last.send("inbox\n")
+	if got := strings.Count(last.heard(), "\n"); got < 200 {
+		t.Errorf("%d lines", got)
 	}
 	r.endAll()
 }

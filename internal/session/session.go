@@ -85,13 +85,8 @@ func (s *Session) Deliver(now time.Time, b *hub.Block) {
 		if s.inbox == nil {
 			s.inbox = &inbox{maxLines: s.opts.InboxLimit, maxBytes: s.opts.InboxBytes}
 		}
-		s.inbox.level = s.limits.Memory.inboxLevel()
 		if dropped := s.inbox.add(b.Lines(), !s.limits.Memory.overrun()); dropped > 0 {
 			s.stats.InboxDrops.Add(uint64(dropped))
-		}
-		if s.inbox.shed > 0 {
-			s.stats.MemoryDrops.Add(uint64(s.inbox.shed))
-			s.inbox.shed = 0
 		}
 		s.aside = s.inbox.size()
 	default:

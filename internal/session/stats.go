@@ -16,13 +16,12 @@ type Stats struct {
 	Delivered atomic.Uint64 // deliveries of public messages to outboxes and inboxes
 	Private   atomic.Uint64 // private messages
 
-	Refused     atomic.Uint64             // messages refused as spam (P-61)
-	Blocks      atomic.Uint64             // blocks of connections (P-60)
-	Busy        atomic.Uint64             // private messages refused because their recipient is busy (P-71e)
-	InboxDrops  atomic.Uint64             // messages dropped from full inboxes (P-54)
-	MemoryDrops atomic.Uint64             // messages that inboxes lost because of the memory limit (P-74)
-	Logins      [numLogins]atomic.Uint64  // by result
-	Ended       [numReasons]atomic.Uint64 // sessions ended, by reason
+	Refused    atomic.Uint64             // messages refused as spam (P-61)
+	Blocks     atomic.Uint64             // blocks of connections (P-60)
+	Busy       atomic.Uint64             // private messages refused because their recipient is busy (P-71e)
+	InboxDrops atomic.Uint64             // messages dropped from full inboxes (P-54)
+	Logins     [numLogins]atomic.Uint64  // by result
+	Ended      [numReasons]atomic.Uint64 // sessions ended, by reason
 
 	// Fanout, if not nil, receives the number of recipients of each block. It is set
 	// before the first session begins.
