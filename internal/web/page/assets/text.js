@@ -159,8 +159,20 @@ export const plain = (text) => text.replace(directions, "");
 const rightToLeft = /[[\p{L}\p{N}]&&[\p{sc=Hebrew}\p{sc=Arabic}\p{sc=Syriac}\p{sc=Thaana}\p{sc=Nko}\p{sc=Adlam}]]/v;
 /** Only ASCII and visible letters separate words. Any other character may have no width, such as U+FFFC. */
 const gap = String.raw`(?:(?![ -~])[\P{L}\p{DI}])`;
-/** It reads only around the marks, because a whole text would take milliseconds. A long gap may hide a word. */
-const splitWord = new RegExp(String.raw`\p{Bidi_Control}(?<=[\w\p{LC}]${gap}{1,20}|${gap}{20})(?:${gap}{0,20}[\w\p{LC}]|${gap}{20})`, "u");
+/** A long gap may hide a word. */
+const wordContinues = new RegExp(String.raw`^(?:${gap}{0,19}[\w\p{LC}]|${gap}{20})`, "u");
+
+/**
+ * Is a mark inside a word? It reads only around the marks, because a whole text would take
+ * milliseconds. A lookbehind is no alternative: WebKit's fails on characters beyond U+FFFF.
+ * @param {string} text
+ */
+function splitsWord(text) {
+  return [...text.matchAll(directions)].some(({ index }) => {
+    const [before, after] = [text.slice(Math.max(index - 40, 0), index), text.slice(index + 1, index + 41)];
+    return wordContinues.test(after) && wordContinues.test([...before].reverse().join(""));
+  });
+}
 
 /** Within more than 60 nested changes of direction, browsers ignore the direction of a link. */
 const maxDirections = 50;
@@ -173,7 +185,7 @@ const maxDirections = 50;
 export function ordered(text) {
   const without = plain(text);
   const marks = text.length - without.length;
-  return marks > 0 && marks <= maxDirections && rightToLeft.test(text) && !splitWord.test(text) ? text : without;
+  return marks > 0 && marks <= maxDirections && rightToLeft.test(text) && !splitsWord(text) ? text : without;
 }
 
 const code = (/** @type {string} */ c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { findCompletion, next } from "../assets/compose.js";
 import { messageClasses } from "../assets/log.js";
@@ -167,4 +168,10 @@ test("marks of direction cannot reverse a word with the help of other invisible 
   for (const gap of ["", "\ufff9", "\u200a", "\ufffc", "\u202f", "\u0300", "\u3164", "\u200a".repeat(100)]) {
     for (const word of ["exe", "да"]) assert.doesNotMatch(ordered(`א ${[...word].join(`\u200f${gap}`)}`), /\u200f/);
   }
+});
+
+test("characters beyond U+FFFF hide no mark of direction, also in WebKit", () => {
+  for (const n of [1, 19, 20, 21]) assert.doesNotMatch(ordered(`א \u{10428}${"\u{e0020}".repeat(n)}\u200fx`), /\u200f/);
+  const source = readFileSync(new URL("../assets/text.js", import.meta.url), "utf8");
+  assert.ok(!/\(\?<[=!]/.test(source), "WebKit's lookbehind fails on such characters");
 });
