@@ -134,3 +134,26 @@ func TestTallLogSkipsNoMessages(t *testing.T) {
 		t.Error("the log has jumped to its end")
 	}
 }
+
+// TestInvisibleMessagesSkipNoOthers reads page by page through messages whose only character the
+// page leaves out.
+func TestInvisibleMessagesSkipNoOthers(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.open(1400, 900), s.dial()
+	c.lines(0, 60)
+	tb.waitText("line 59")
+	tb.run(`document.querySelector("#log").scrollTop = 0`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	for range 1000 {
+		c.request("msg \u200e", "msgok")
+	}
+	c.lines(60, 560)
+	tb.wait(`document.querySelector("#latest").textContent.startsWith("1500 new")`)
+	for range 10 {
+		tb.run(`document.querySelector("#log").scrollTop += 700`)
+		tb.do(twoFrames, twoFrames)
+	}
+	if get[bool](tb, following) {
+		t.Error("the log has jumped to its end")
+	}
+}
