@@ -378,3 +378,21 @@ func TestMessageLeavesPositionAlone(t *testing.T) {
 		t.Errorf("the page has set the position %d times", writes)
 	}
 }
+
+// TestEndOfDrawnPartIsNotTheEnd scrolls in one long step, as the focus on a link or PgDn in a tall log does.
+func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.open(1400, 900), s.dial()
+	c.lines(0, 60)
+	tb.waitText("line 59")
+	tb.run(`document.querySelector("#log").scrollTop = 0`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	c.lines(60, 2000)
+	tb.wait(`document.querySelector("#latest").textContent.startsWith("1940 new")`)
+	tb.run(`document.querySelector("#log").lastElementChild.scrollIntoView()`)
+	tb.waitText("line 1100")
+	tb.do(twoFrames)
+	if get[bool](tb, following) {
+		t.Error("the log has jumped to its end")
+	}
+}

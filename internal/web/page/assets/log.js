@@ -48,6 +48,7 @@ export class LogView {
     released: () => this.#chat.onchange(),
     scrolled: () => this.#scrolled(),
     resized: () => this.#resized(),
+    hasEnd: () => !this.#newest || this.#drawn.has(this.#newest),
   });
   #chat;
   #session;

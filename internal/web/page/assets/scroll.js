@@ -40,10 +40,11 @@ export class Scroll {
    * @param {() => void} listener.released is called when the user no longer holds the scroll bar
    * @param {() => void} [listener.scrolled] is called after the user has scrolled
    * @param {() => void} [listener.resized] is called after the layout has changed, and calls follow
+   * @param {() => boolean} [listener.hasEnd] does the box contain the end of the content?
    */
-  constructor(box, { released, scrolled = () => {}, resized = () => this.follow() }) {
+  constructor(box, { released, scrolled = () => {}, resized = () => this.follow(), hasEnd = () => true }) {
     this.#box = box;
-    this.#listener = { scrolled, resized };
+    this.#listener = { scrolled, resized, hasEnd };
     box.addEventListener("scroll", () => this.check(), { passive: true });
     new ResizeObserver(resized).observe(box);
     // Nobody scrolls a hidden page. It gets no events, so its heights may have changed and changed back.
@@ -83,7 +84,7 @@ export class Scroll {
     // A smooth scroll aims at the end that it began with. After a new message, it pulls the box up or stops short.
     if (performance.now() < this.#downUntil) {
       const missed = Math.min(this.#grown, clientHeight); // a longer jump would skip content
-      this.following ||= scrollTop > top && missed > 0 && this.#below() < missed + nearEnd;
+      this.following ||= scrollTop > top && missed > 0 && this.#below() < missed + nearEnd && this.#listener.hasEnd();
       if (this.following) return this.#listener.resized();
     }
     this.accept();
@@ -96,7 +97,8 @@ export class Scroll {
    */
   accept() {
     const up = this.#box.scrollTop < this.#last.top;
-    this.following = this.#below() < (up ? rounding : nearEnd);
+    const mayFollow = this.held || this.#listener.hasEnd(); // only a drag of the bar may skip what is not drawn
+    this.following = mayFollow && this.#below() < (up ? rounding : nearEnd);
     this.#distance = up && this.following ? this.#below() : 0;
     this.#remember();
   }
