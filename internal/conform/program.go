@@ -124,10 +124,13 @@ func (h *host) replace(start int) {
 }
 
 // replaceIfQuick makes the next check start the program again if the last start took less than d.
-func (h *host) replaceIfQuick(d time.Duration) {
+// It reports whether that check would otherwise have had a used program.
+func (h *host) replaceIfQuick(d time.Duration) (early bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.stuck = h.stuck || h.took < d
+	early = h.took < d && !h.stuck && !h.worn
+	h.stuck = h.stuck || early
+	return early
 }
 
 // works is [ServerProgram.Works].

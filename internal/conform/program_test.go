@@ -276,6 +276,28 @@ func TestFreshServerBeforeATimeout(t *testing.T) {
 	}
 }
 
+// A new start that saves a timeout must not cost a check its second attempt.
+func TestEachPauseIsForgiven(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var checks []*conform.Check
+		for id := range strings.FieldsSeq("a b c d") {
+			pauses := id != "a"
+			c := check(id, func(t *conform.ServerT) {
+				if pauses {
+					pauses = false
+					t.Fail(conform.MissingLine, "a line", "nothing")
+				}
+			})
+			c.Phase = conform.Alone
+			checks = append(checks, c)
+		}
+		report := runWith(t.Context(), t, conform.Options{Address: "127.0.0.1:1", Server: new(fakeProgram)}, checks...)
+		if failed := report.Count(conform.Failed); failed > 0 {
+			t.Errorf("%d checks failed", failed)
+		}
+	})
+}
+
 // slowStarter is a program whose start takes some time.
 type slowStarter struct {
 	*fakeProgram

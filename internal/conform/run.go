@@ -79,6 +79,7 @@ type run struct {
 
 	repeats time.Duration // how long failed checks may still be repeated; belongs to the run's goroutine
 	frail   bool          // a check has passed only on a fresh server; belongs to the run's goroutine
+	early   bool          // the check has a fresh server only for speed, and keeps its repeat; belongs to the run's goroutine
 	stalls  bool          // see [run.ruleOutPause]; belongs to the run's goroutine
 
 	looking  sync.Mutex   // held while a goroutine checks whether the server is alive
@@ -161,10 +162,10 @@ func (r *run) one(c *Check) {
 // oneAlone is one for a check that runs alone. If it fails and the bytes do not prove why, it
 // runs again. If the run has started the server, attempt does that with a fresh one.
 func (r *run) oneAlone(c *Check) {
-	if r.frail { // on such a server, about every third check would first wait for its timeout
-		r.host.replaceIfQuick(r.opts.Timeout / 3)
-	}
+	// On a frail server, about every third check would first wait for its timeout.
+	r.early = r.frail && r.host.replaceIfQuick(r.opts.Timeout/3)
 	result := r.attempt(c, c.ID)
+	r.early = false
 	if r.opts.Programs == nil && r.opts.Server == nil && result.isUnexplained() {
 		result = r.repeat(&result)
 	}
@@ -215,8 +216,8 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	if r.opts.Once {
 		return result
 	}
-	starved := result.Kind == Timeout && r.eof.ignored.Load()                                 // not every reset ends a busy thread
-	if r.alone && result.used && (result.isUnexplained() || result.isHindered() || starved) { // an earlier check may be the reason
+	starved := result.Kind == Timeout && r.eof.ignored.Load()                                              // not every reset ends a busy thread
+	if r.alone && (result.used || r.early) && (result.isUnexplained() || result.isHindered() || starved) { // an earlier check may be the reason
 		r.checkAlive(slices.Compact([]string{c.ID, r.latest})) // a new start would hide that the program has ended
 		result = r.try(c, stream+" afresh")
 		result.afresh = true
