@@ -12,7 +12,7 @@ import (
 // an error, but only if no FIN came before it. So the clients of such a server leave with a reset,
 // except in the checks of leaving. No other server gets these resets, because some crash on them.
 // Such a server may crash too. So it gets them only if the run can start it again, if a first one
-// does no harm, and until it has ended once. A server that is seen to be idle needs none.
+// does no harm, and until it has ended once.
 
 // eofWatch is what a run knows about the way in which a chat server handles EOF.
 type eofWatch struct {
@@ -70,22 +70,14 @@ func probeEOF(t *ServerT) {
 func probeReset(t *ServerT, alice, bob *Peer) {
 	t.eof.turn.Lock()
 	defer t.eof.turn.Unlock()
-	_, _ = bob.nextExcept(Silence, skipAll) // what the last checks have sent
-	spins, known := probeSpin(t)
-	if known && !spins {
-		return
-	}
 	defer func() {
 		if !t.eof.ignored.Load() {
 			t.run.host.replace(t.start)
 		}
 	}()
+	_, _ = bob.nextExcept(Silence, skipAll) // what the last checks have sent
 	alice.Reset()
-	harmless := IsHelp // a server may answer bob's EOF without end
-	if known {
-		harmless = skipAll // notices cost some points, but busy threads cost the verdict
-	}
-	if _, err := bob.nextExcept(Silence, harmless); err == nil {
+	if _, err := bob.nextExcept(Silence, IsHelp); err == nil { // a server may answer his EOF without end
 		return
 	}
 	carol := t.Dial("carol")
@@ -94,24 +86,6 @@ func probeReset(t *ServerT, alice, bob *Peer) {
 	carol.SendTogether(t.fence.Command, "msg "+t.Text("has alice left?"))
 	_, err := carol.nextExcept(t.opts.Timeout, skipNone) // the habits may still be unknown
 	t.eof.ignored.Store(err == nil)
-}
-
-// probeSpin reports whether the server works although nobody asks it anything. It counts threads
-// that wait for a processor too, so a busy machine hides none.
-func probeSpin(t *ServerT) (spins, known bool) {
-	const looks = 20
-	working := 0
-	for range looks {
-		works, known := t.run.host.works()
-		if !known {
-			return false, false
-		}
-		if works {
-			working++
-		}
-		t.Pause(beat)
-	}
-	return working >= looks/4, true
 }
 
 // Quit is [Peer.Close] for a check that accepts a reset too. A server that ignores EOF gets one.

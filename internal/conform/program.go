@@ -20,9 +20,6 @@ type ServerProgram interface {
 	Output() (last, ending string)
 	// Elsewhere returns another address at which the program listens, or "".
 	Elsewhere() string
-	// Works reports whether a thread of the program runs at this moment, or waits for a processor.
-	// Not every system shows that.
-	Works() (works, known bool)
 	// Stop ends the program and all its descendants.
 	Stop()
 }
@@ -131,13 +128,6 @@ func (h *host) replaceIfQuick(d time.Duration) (early bool) {
 	early = h.took < d && !h.stuck && !h.worn
 	h.stuck = h.stuck || early
 	return early
-}
-
-// works is [ServerProgram.Works].
-func (h *host) works() (works, known bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.program.Works()
 }
 
 // stop ends the program.

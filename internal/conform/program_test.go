@@ -52,8 +52,6 @@ func (f *fakeProgram) Start(context.Context) error {
 
 func (f *fakeProgram) Elsewhere() string { return "" }
 
-func (f *fakeProgram) Works() (works, known bool) { return false, false }
-
 func (f *fakeProgram) Output() (last, ending string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -23,8 +23,6 @@ type unclosing struct {
 	hangs   bool // at a reset, but the program does not end
 	tells   bool // sends all others a notice at a reset
 	refuses bool // takes EOF for an unknown command, again and again
-	spins   bool // is seen to work all the time
-	idles   bool // is seen never to work
 	running bool // the checker does not start it
 
 	mu           sync.Mutex // guards all below
@@ -46,8 +44,6 @@ func (u *unclosing) Output() (last, ending string) {
 	defer u.mu.Unlock()
 	return "", u.ending
 }
-
-func (u *unclosing) Works() (works, known bool) { return u.spins, u.spins || u.idles }
 
 func (*unclosing) Elsewhere() string { return "" }
 func (*unclosing) Stop()             {}
@@ -92,7 +88,7 @@ func (u *unclosing) serve(conn net.Conn) {
 	if u.forgets || lines.Err() != nil {
 		delete(u.members, conn)
 	}
-	if u.tells && lines.Err() != nil && (!u.spins || u.resets == 1) { // later notices would fail checks
+	if u.tells && lines.Err() != nil {
 		for other := range u.members {
 			fmt.Fprintln(other, "Anonymous1 left")
 		}
@@ -166,15 +162,6 @@ func TestServerThatAnswersEOFGetsResets(t *testing.T) {
 	}
 }
 
-// Without resets, it would get no verdict.
-func TestServerThatSpinsGetsResetsDespiteNotices(t *testing.T) {
-	t.Parallel()
-	server := &unclosing{spins: true, tells: true}
-	if server.check(t, conform.Options{Only: []string{"second-client-served"}}); server.resets < 3 {
-		t.Errorf("%d clients left with EOF, and only %d with a reset", server.eofs, server.resets)
-	}
-}
-
 // A server may crash on a reset, which must fail only the checks of resets.
 func TestOtherServersGetNoResets(t *testing.T) {
 	t.Parallel()
@@ -183,7 +170,6 @@ func TestOtherServersGetNoResets(t *testing.T) {
 		opts   conform.Options
 	}{
 		"only forgets to close": {&unclosing{forgets: true}, conform.Options{Only: []string{"cut-help"}}},
-		"idle":                  {&unclosing{idles: true}, conform.Options{Only: []string{"cut-help"}}},
 		"early step":            {&unclosing{}, conform.Options{Only: []string{"no-greeting", "line-end"}, Step: 14}},
 		"already running":       {&unclosing{running: true}, conform.Options{Only: []string{"second-client-served"}}},
 	} {

@@ -115,9 +115,6 @@ func (s *Server) Output() (last, ending string) {
 // Elsewhere returns another address at which the program listens, or "".
 func (s *Server) Elsewhere() string { return s.process.family.listensBeside(s.Address) }
 
-// Works reports whether a thread of the program runs at this moment, or waits for a processor.
-func (s *Server) Works() (works, known bool) { return s.process.family.works() }
-
 // Stop ends the program and all its descendants.
 func (s *Server) Stop() {
 	if s.process != nil {

@@ -35,9 +35,6 @@ func serveOnce(address string) {
 	}
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
 		fmt.Fprintln(os.Stdout, lines.Text())
-		for lines.Text() == "spin" {
-			runtime.Gosched()
-		}
 	}
 	conn.Close()
 	os.Exit(3)
@@ -166,28 +163,5 @@ func TestElsewhere(t *testing.T) {
 	defer connect(t, other).Close()
 	if got := s.Elsewhere(); got != other {
 		t.Errorf("it listens on %q; want %s", got, other)
-	}
-}
-
-func TestWorks(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux shows that")
-	}
-	s := server(t, "{host}:{port}")
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	conn := connect(t, s.Address)
-	defer conn.Close()
-	for _, want := range []bool{false, true} {
-		late := time.After(time.Minute)
-		for works, known := s.Works(); works != want || !known; works, known = s.Works() {
-			select {
-			case <-late:
-				t.Fatalf("works: %v, want %v; known: %v", works, want, known)
-			case <-time.After(5 * time.Millisecond):
-			}
-		}
-		fmt.Fprintln(conn, "spin")
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,21 +38,6 @@ func (f *family) listensBeside(address string) string {
 		}
 	}
 	return found
-}
-
-// works reports whether a thread of the family is ready to run. That says nothing if the family
-// does not listen itself: the server may be in a container.
-func (f *family) works() (works, known bool) {
-	open := listening()
-	for _, pid := range marked(f.mark) {
-		known = known || slices.ContainsFunc(socketsOf(pid), func(socket string) bool { return open[socket].IsValid() })
-		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // the pattern is valid
-		works = works || slices.ContainsFunc(threads, func(file string) bool {
-			stat, _ := os.ReadFile(file) // empty if the thread has just ended
-			return strings.Contains(string(stat), ") R ")
-		})
-	}
-	return works, known
 }
 
 // holder describes the program that listens on the port of address. It returns "" if no
