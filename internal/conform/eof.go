@@ -75,7 +75,8 @@ func probeReset(t *ServerT, alice, bob *Peer) {
 			t.run.host.replace(t.start)
 		}
 	}()
-	_, _ = bob.nextExcept(Silence, skipAll) // what the last checks have sent
+	alice.TrySend("login " + alice.Name + "\n") // some servers mind only the reset of a user with a name
+	_, _ = bob.nextExcept(Silence, skipAll)     // what the last checks and the login have caused
 	alice.Reset()
 	if _, err := bob.nextExcept(Silence, IsHelp); err == nil { // a server may answer his EOF without end
 		return

@@ -22,6 +22,7 @@ type unclosing struct {
 	crashes bool // at a reset
 	hangs   bool // at a reset, but the program does not end
 	tells   bool // sends all others a notice at a reset
+	knows   bool // sends that notice only for a client that has logged in
 	refuses bool // takes EOF for an unknown command, again and again
 	running bool // the checker does not start it
 
@@ -49,10 +50,11 @@ func (*unclosing) Elsewhere() string { return "" }
 func (*unclosing) Stop()             {}
 
 func (u *unclosing) serve(conn net.Conn) {
-	lines := bufio.NewScanner(conn)
+	lines, named := bufio.NewScanner(conn), false
 	for lines.Scan() {
 		u.mu.Lock()
 		answer := "supported help"
+		named = named || strings.HasPrefix(lines.Text(), "login ")
 		if text, ok := strings.CutPrefix(lines.Text(), "msg "); ok {
 			answer = fmt.Sprint("msgok ", len(u.members)-1)
 			for other := range u.members {
@@ -88,7 +90,7 @@ func (u *unclosing) serve(conn net.Conn) {
 	if u.forgets || lines.Err() != nil {
 		delete(u.members, conn)
 	}
-	if u.tells && lines.Err() != nil {
+	if u.tells && (named || !u.knows) && lines.Err() != nil {
 		for other := range u.members {
 			fmt.Fprintln(other, "Anonymous1 left")
 		}
@@ -159,6 +161,15 @@ func TestServerThatAnswersEOFGetsResets(t *testing.T) {
 	server.check(t, conform.Options{Only: []string{"cut-help"}})
 	if server.eofs > server.resets {
 		t.Errorf("%d clients left with EOF, and only %d with a reset", server.eofs, server.resets)
+	}
+}
+
+// Some servers tell the others only about users with a name.
+func TestFirstResetFollowsALogin(t *testing.T) {
+	t.Parallel()
+	server := &unclosing{tells: true, knows: true}
+	if server.check(t, conform.Options{Only: []string{"second-client-served"}}); server.resets != 1 {
+		t.Errorf("%d clients left with a reset", server.resets)
 	}
 }
 
