@@ -85,8 +85,8 @@ func TestBansExpire(t *testing.T) {
 	if got := index.Line(end.Add(-1), "eve", ip("::1")); got != "cmderr banned until 2027-01-01T10:00:00Z: spam\n" {
 		t.Errorf("before the end: %q", got)
 	}
-	if got := index.Line(end, "eve", ip("::1")); got != "" || len(bans.At(end)) > 0 {
-		t.Errorf("at the end: %q, %v", got, bans.At(end))
+	if got := index.Line(end, "eve", ip("::1")); got != "" || len(index.At(end)) > 0 {
+		t.Errorf("at the end: %q, %v", got, index.At(end))
 	}
 }
 

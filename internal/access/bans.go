@@ -86,7 +86,8 @@ func (b Ban) expired(now time.Time) bool { return !b.Until.IsZero() && !now.Befo
 // Bans is a list of bans. Its methods never change it, so goroutines may share one.
 type Bans []Ban
 
-// BanIndex finds the ban of a client in a long list. The zero value bans nobody.
+// BanIndex finds the ban of a client in a long list. The zero value bans nobody. It never
+// changes, so goroutines may share one.
 type BanIndex struct {
 	all     Bans
 	places  map[Target][]int // in all
@@ -127,8 +128,8 @@ func (x *BanIndex) Line(now time.Time, name string, ip netip.Addr) string {
 }
 
 // At returns the bans that have not expired.
-func (all Bans) At(now time.Time) Bans {
-	return slices.DeleteFunc(append(Bans{}, all...), func(b Ban) bool { return b.expired(now) })
+func (x *BanIndex) At(now time.Time) Bans {
+	return slices.DeleteFunc(append(Bans{}, x.all...), func(b Ban) bool { return b.expired(now) })
 }
 
 // Without returns the bans of all other targets.

@@ -11,7 +11,7 @@ import (
 )
 
 // openGate prepares everything that decides who gets in.
-func (s *Server) openGate(opts Options) (err error) {
+func (s *Server) openGate(opts Options) error {
 	s.gate, s.maxVisits = newGate(s.maxConns(opts.MaxConns), opts.Admission), visitFiles()
 	if opts.Downloads != "" {
 		s.maxVisits = max(s.maxVisits/2, 1) // a download has a socket and a file open
@@ -20,10 +20,11 @@ func (s *Server) openGate(opts Options) (err error) {
 	if s.bansFile = opts.Bans; s.bansFile == "" {
 		return nil
 	}
-	if s.bans, err = access.OpenBans(s.bansFile); err != nil {
+	bans, err := access.OpenBans(s.bansFile)
+	if err != nil {
 		return &OptionError{"bans", err.Error()}
 	}
-	s.banned = s.bans.Index()
+	s.bans = bans.Index()
 	return nil
 }
 
@@ -45,7 +46,7 @@ func (p *place) refusal() refusal {
 // objection returns why a connection gets no session, if there is a reason. The loop calls it.
 // So no ban or reload can come between this check and the session, and a TLS client can read why.
 func (s *Server) objection(svc *service, ip netip.Addr, secure bool, at place) (why refusal, objects bool) {
-	switch ban := s.banned.Line(s.loop.Now(), "", ip); {
+	switch ban := s.bans.Line(s.loop.Now(), "", ip); {
 	case ban != "":
 		return refusal{"banned", session.Banned, ban}, true
 	case !at.taken:
@@ -93,5 +94,5 @@ func (v *visit) counted(allowed bool, flag string) bool {
 
 // Banned implements [session.Guard].
 func (v *visit) Banned(now time.Time, name string) string {
-	return v.svc.server.banned.Line(now, name, v.remote.Addr())
+	return v.svc.server.bans.Line(now, name, v.remote.Addr())
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"parley/internal/access"
+	"parley/internal/control"
 	"parley/internal/server"
 )
 
@@ -57,10 +58,9 @@ func longestPause(srv *server.Server, do func()) (longest time.Duration) {
 	return longest
 }
 
-// The whole chat waits while the logins of one read are compared with the bans.
-//
-// Rules: P-11, P-75
-func TestLoginsWithManyBans(t *testing.T) {
+// withManyBans returns the options of a server that has 32,768 bans.
+func withManyBans(t *testing.T) server.Options {
+	t.Helper()
 	bans := make(access.Bans, 1<<15)
 	for i := range bans {
 		if err := bans[i].Target.UnmarshalText(fmt.Appendf(nil, "11.0.%d.%d", i>>8, i&0xff)); err != nil {
@@ -72,7 +72,40 @@ func TestLoginsWithManyBans(t *testing.T) {
 	if err := bans.Save(opts.Bans); err != nil {
 		t.Fatal(err)
 	}
-	_, addrs := start(t, opts)
+	return opts
+}
+
+// The whole chat waits for the part of an operator's command that runs in the loop.
+//
+// Rules: P-75
+func TestChangeOfManyBans(t *testing.T) {
+	srv, _ := start(t, withManyBans(t))
+	var eve access.Target
+	if err := eve.UnmarshalText([]byte("eve")); err != nil {
+		t.Fatal(err)
+	}
+	brief := func(command string) bool {
+		began := time.Now()
+		pause := longestPause(srv, func() {
+			if reply := srv.Operate(t.Context(), control.Request{Command: command, Target: eve}); reply.Error != "" {
+				t.Error(reply.Error)
+			}
+		})
+		return pause < time.Since(began)/10
+	}
+	for range 20 { // a busy machine may pause, but not each time
+		if ban, unban := brief("ban"), brief("unban"); ban && unban {
+			return
+		}
+	}
+	t.Error("the chat stood still for a tenth of the time that a ban or an unban took")
+}
+
+// The whole chat waits while the logins of one read are compared with the bans.
+//
+// Rules: P-11, P-75
+func TestLoginsWithManyBans(t *testing.T) {
+	_, addrs := start(t, withManyBans(t))
 	alice, began := join(t, addrs["chat"]), time.Now()
 	alice.ask(strings.Repeat("login a\nlogin b\n", 2000) + "login c")
 	for range 4000 {

@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"parley/internal/access"
-	"parley/internal/blocking"
 	"parley/internal/control"
 	"parley/internal/session"
 	"parley/proto"
@@ -26,59 +24,23 @@ const (
 // Operate runs who, why, kick, ban, unban or bans of parley admin. Calls must not overlap. If ctx
 // ends before the disk has taken a change, the reply has a warning.
 func (s *Server) Operate(ctx context.Context, r control.Request) (reply control.Reply) {
-	var bans access.Bans
-	s.loop.Do(func() {
-		s.bans = s.bans.At(s.loop.Now())
-		reply = s.operate(r)
-		bans = s.bans
-	})
-	switch {
-	case reply.Error != "" || r.Command != "ban" && r.Command != "unban":
-	case s.bansFile != "":
-		if err := s.saveBans(ctx, bans); err != nil {
-			reply.Warning = fmt.Sprintf("this change ends with a restart, because the server cannot store it: %v", err)
-		}
-	case r.Command == "ban":
-		reply.Warning = "this ban ends with a restart; to store bans, start the server with --bans FILE"
-	}
-	return reply
-}
-
-// saveBans waits for the disk until ctx ends. A write that was abandoned may still finish, so the
-// next one waits for it.
-func (s *Server) saveBans(ctx context.Context, bans access.Bans) error {
-	earlier, done := s.bansSaved, make(chan struct{})
-	s.bansSaved = done
-	err := blocking.Call(ctx, func() error {
-		defer close(done)
-		if earlier != nil {
-			<-earlier
-		}
-		return bans.Save(s.bansFile)
-	})
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("the disk of %s does not answer", s.bansFile)
-	}
-	return err
-}
-
-// operate is the part of Operate that runs in the loop.
-func (s *Server) operate(r control.Request) control.Reply {
 	switch r.Command {
 	case "who":
-		return control.Reply{Sessions: describeAll(s.present())}
+		s.loop.Do(func() { reply.Sessions = describeAll(s.present()) })
 	case "why":
-		return s.why(r.Target)
+		s.loop.Do(func() { reply = s.why(r.Target) })
 	case "kick":
-		return s.kick(r)
+		s.loop.Do(func() { reply = s.kick(r) })
 	case "ban":
-		return s.ban(r)
+		reply = s.ban(ctx, r)
 	case "unban":
-		return s.unban(r.Target)
+		reply = s.unban(ctx, r.Target)
 	case "bans":
-		return control.Reply{Bans: s.bans}
+		reply.Bans, _ = s.currentBans()
+	default:
+		reply = failure("the server does not know the command %q; restart it with this version of parley", r.Command)
 	}
-	return failure("the server does not know the command %q; restart it with this version of parley", r.Command)
+	return reply
 }
 
 func failure(format string, args ...any) control.Reply {
@@ -141,30 +103,4 @@ func (s *Server) kick(r control.Request) control.Reply {
 		return failure("%s is not connected to this server; see parley admin who", r.Target)
 	}
 	return reply
-}
-
-func (s *Server) ban(r control.Request) control.Reply {
-	if r.Target == (access.Target{}) || r.For < 0 {
-		return failure("a ban needs a target, and a duration that is not negative")
-	}
-	ban := access.Ban{Target: r.Target, Reason: r.Reason}
-	if r.For > 0 {
-		ban.Until = s.loop.Now().Add(r.For).Truncate(time.Second).UTC()
-	}
-	reply := s.expel(r, session.Banned, ban.Line())
-	if reply.Error == "" {
-		s.bans = append(s.bans.Without(r.Target), ban)
-		s.banned = s.bans.Index()
-		reply.Bans = access.Bans{ban}
-	}
-	return reply
-}
-
-func (s *Server) unban(t access.Target) control.Reply {
-	rest := s.bans.Without(t)
-	if len(rest) == len(s.bans) {
-		return failure("there is no ban of %s; see parley admin bans", t)
-	}
-	s.bans, s.banned = rest, rest.Index()
-	return control.Reply{Bans: rest}
 }

@@ -94,8 +94,7 @@ type Server struct {
 	peers    map[peer]struct{} // everybody who is connected
 	ids      uint64            // the number of the newest session
 	observer func(Connection) Observer
-	bans     access.Bans
-	banned   access.BanIndex   // of bans
+	bans     access.BanIndex
 	ended    []control.Session // the latest sessions of the chat, oldest first
 	// Sessions that the log tells about, in the minute that began then.
 	minute time.Time
