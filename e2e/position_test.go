@@ -379,20 +379,32 @@ func TestMessageLeavesPositionAlone(t *testing.T) {
 	}
 }
 
-// TestEndOfDrawnPartIsNotTheEnd scrolls in one long step, as the focus on a link or PgDn in a tall log does.
+// TestEndOfDrawnPartIsNotTheEnd scrolls in one long step, as the focus on a link or PgDn in a tall
+// log does. The log must draw the next part, however many messages it shows at once.
 func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
-	s := serve(t, "--spam-rate", "0")
-	tb, c := s.open(1400, 900), s.dial()
-	c.lines(0, 60)
-	tb.waitText("line 59")
-	tb.run(`document.querySelector("#log").scrollTop = 0`)
-	tb.wait(`!document.querySelector("#latest").hidden`)
-	c.lines(60, 2000)
-	tb.wait(`document.querySelector("#latest").textContent.startsWith("1940 new")`)
-	tb.run(`document.querySelector("#log").lastElementChild.scrollIntoView()`)
-	tb.waitText("line 1100")
-	tb.do(twoFrames)
-	if get[bool](tb, following) {
-		t.Error("the log has jumped to its end")
+	for name, test := range map[string]struct{ height, invisible int }{
+		"ordinary":        {900, 0},
+		"tall log":        {5400, 0},
+		"invisible texts": {900, 700},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := serve(t, "--spam-rate", "0")
+			tb, c := s.open(1400, int64(test.height)), s.dial()
+			c.lines(0, 400)
+			tb.waitText("line 399")
+			tb.run(`document.querySelector("#log").scrollTop = 0`)
+			tb.wait(`!document.querySelector("#latest").hidden`)
+			for range test.invisible {
+				c.request("msg \u200e", "msgok")
+			}
+			c.lines(400+test.invisible, 2000)
+			tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+			tb.run(`document.querySelector("#log").lastElementChild.scrollIntoView()`)
+			tb.waitText("line 1100")
+			tb.do(twoFrames)
+			if get[bool](tb, following) {
+				t.Error("the log has jumped to its end")
+			}
+		})
 	}
 }
