@@ -103,3 +103,18 @@ func TestWhatCountsAsText(t *testing.T) {
 		t.Errorf("got %v, want %v", guard.sizes, want)
 	}
 }
+
+// The question visits all sessions, so one address could keep the whole chat waiting.
+//
+// Rules: P-71, P-76
+func TestRefusedTextAsksForNoCongestion(t *testing.T) {
+	r := newRoom(t)
+	r.opts.TextRate = 1
+	r.opts.Congested = func() bool {
+		t.Error("a refused message has asked for congestion")
+		return false
+	}
+	p := r.join()
+	p.Guard = new(scales)
+	p.expect("msg "+strings.Repeat("x", 1024)+"\n", "cmderr too many requests")
+}

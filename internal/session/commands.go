@@ -263,30 +263,32 @@ func (s *Session) whispered(b *hub.Block, err error) {
 	s.stats.Private.Add(1)
 }
 
-// refusal counts a message and returns the line that refuses it, if any.
+// refusal counts a message and returns the line that refuses it, if any (P-60, P-76, P-71d).
 func (s *Session) refusal(now time.Time, c proto.Command) string {
-	if line := s.asSpam(now, c); line != "" {
-		return line
-	}
-	return s.overBudget(now, c.Text)
-}
-
-// asSpam is refusal for the limit of the connection (P-60, P-61).
-func (s *Session) asSpam(now time.Time, c proto.Command) string {
 	if s.opts.SpamRate == 0 {
-		return ""
+		return s.overBudget(now, c.Text)
 	}
-	var public []byte
+	public := 0
 	if c.Verb == proto.Msg {
-		public = c.Text
+		public = sentSize(c.Text)
 	}
 	if s.spam == nil {
 		s.spam = &spamWindow{opts: s.opts}
 	}
-	left, began := s.spam.take(now, sentSize(public))
-	if left == 0 {
-		return ""
+	if left, began := s.spam.take(now, public); left > 0 {
+		return s.asSpam(left, began)
 	}
+	if line := s.overBudget(now, c.Text); line != "" {
+		return line
+	}
+	if s.spam.congests(public) { // last, because it costs as much as a delivery to everybody
+		return s.asSpam(s.spam.block(now), true)
+	}
+	return ""
+}
+
+// asSpam counts a message that a block refuses, and returns its answer (P-61).
+func (s *Session) asSpam(left time.Duration, began bool) string {
 	s.stats.Refused.Add(1)
 	if began {
 		s.stats.Blocks.Add(1)

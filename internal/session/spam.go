@@ -32,20 +32,25 @@ func (w *spamWindow) take(now time.Time, size int) (left time.Duration, began bo
 		return left, false
 	}
 	w.forget(now.Add(-spamPeriod))
-	if w.count >= w.opts.SpamRate || w.congests(size) {
-		w.until = now.Add(w.opts.SpamBlock)
-		w.recent.reset()
-		w.count, w.bytes = 0, 0
-		return w.opts.SpamBlock, true
+	if w.count >= w.opts.SpamRate {
+		return w.block(now), true
 	}
 	w.add(now, size)
 	return 0, false
 }
 
-// congests reports whether a message exceeds the sender's share during a congestion (P-71d). The
-// question visits all sessions, so it comes only once for each share of bytes.
+// block begins a block, and returns its duration.
+func (w *spamWindow) block(now time.Time) time.Duration {
+	w.until = now.Add(w.opts.SpamBlock)
+	w.recent.reset()
+	w.count, w.bytes = 0, 0
+	return w.opts.SpamBlock
+}
+
+// congests reports whether the latest message exceeds the sender's share during a congestion (P-71d).
+// The question visits all sessions, so it comes only once for each share of bytes.
 func (w *spamWindow) congests(size int) bool {
-	if w.unasked += size; size == 0 || w.bytes+size < share || w.unasked < share {
+	if w.unasked += size; size == 0 || w.bytes < share || w.unasked < share {
 		return false
 	}
 	w.unasked = 0
