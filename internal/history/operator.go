@@ -203,7 +203,7 @@ func readWrite(name string, do func(*file) error) error {
 		return err
 	}
 	f, err := openFile(name, false, func() error {
-		if now, _ := os.Stat(name); !os.SameFile(now, first) {
+		if now, _ := os.Lstat(name); !os.SameFile(now, first) {
 			return errMoved
 		}
 		return nil

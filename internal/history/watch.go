@@ -25,17 +25,19 @@ var (
 type watched struct {
 	name string
 	file os.FileInfo
+	stat func(name string) (os.FileInfo, error)
 }
 
 // watch makes a Log notice from here on that one of its files is deleted, replaced or overwritten.
 func (l *Log) watch() error {
-	l.watched = []watched{{l.opts.File, l.lock.held}}
+	// The names that SQLite opens must not become links: it would look for its log next to their targets.
+	l.watched = []watched{{l.opts.File, l.lock.held, os.Stat}, {l.lock.name, l.lock.held, os.Lstat}}
 	for _, beside := range []string{l.lock.name + "-wal", l.lock.name + "-shm"} {
 		info, err := os.Stat(beside)
 		if err != nil {
 			return err
 		}
-		l.watched = append(l.watched, watched{beside, info})
+		l.watched = append(l.watched, watched{beside, info, os.Lstat})
 	}
 	if mode := l.lock.held.Mode().Perm(); !lockByName && mode&0o007 != 0 {
 		l.log.Warn("other users of this machine may use the history file: consider chmod 600", "file", l.opts.File, "mode", mode.String())
@@ -51,7 +53,7 @@ func (l *Log) watch() error {
 // present says which of the files is not what it was.
 func (l *Log) present() error {
 	for _, w := range l.watched {
-		info, err := os.Stat(w.name)
+		info, err := w.stat(w.name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
 			err = errDeleted
@@ -80,7 +82,7 @@ func (l *Log) present() error {
 func (l *Log) secureLog() {
 	if l.isDamaged() && l.lock.contents.wasEmptied() {
 		_ = l.file.log.Truncate(0) // the damage itself is reported
-	} else if info, _ := os.Stat(l.lock.name); os.SameFile(info, l.lock.held) {
+	} else if info, _ := os.Lstat(l.lock.name); os.SameFile(info, l.lock.held) {
 		l.file.followed.Store(false)
 	} else if l.file.awaitDisk(closeTime) == nil && !l.file.followed.Swap(true) {
 		if l.file.emptyLog() != nil {

@@ -1,0 +1,33 @@
+//go:build unix
+
+package history_test
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"parley/internal/history"
+	"parley/proto"
+)
+
+// SQLite looks for its log of changes next to the target of a link, so the next start would not find ours.
+//
+// Rules: X-4
+func TestMovedFileLeavesALink(t *testing.T) {
+	file := newFile(t)
+	m := open(t, history.Options{File: file})
+	if !m.say("before").Stored() {
+		t.Fatal("not stored, to begin with")
+	}
+	if err := errors.Join(os.Rename(file, file+".moved"), os.Symlink(file+".moved", file)); err != nil {
+		t.Fatal(err)
+	}
+	if m.say("after").Stored() || m.h.Disk().Err == nil {
+		t.Error("a message counts as stored, in a log that belongs to no file")
+	}
+	m.h.Close(t.Context())
+	if head, _ := open(t, history.Options{File: file}).page(proto.Page{N: 100}); head != "history 1" {
+		t.Errorf("the moved file has %s", head)
+	}
+}
