@@ -185,7 +185,7 @@ func everyCommandAnswered(t *conform.ServerT) {
 		alice.Send(command)
 		first := alice.Expect(conform.Want{Says: "an answer to " + conform.Quote(command+"\n"), Is: func(string) bool { return true }})
 		alice.Send(fence)
-		if next := answer(t, alice); next != usual {
+		if next := answer(t, alice); !isAgain(next, usual) {
 			t.Fail(conform.ExtraLine, "one answer to "+conform.Quote(command+"\n"),
 				"alice got %s and then %s before the answer to the next command", conform.Quote(first+"\n"), conform.Quote(next+"\n"))
 		}

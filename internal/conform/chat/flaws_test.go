@@ -190,3 +190,20 @@ func TestFlawsAreNamed(t *testing.T) {
 		})
 	}
 }
+
+// The answer to a fence may change: a map has no order, and `users` shows a login.
+func TestChangingAnswerToTheFence(t *testing.T) {
+	for flaw, only := range map[string][]string{
+		"help-from-a-map":        {"help", "cut-login", "crlf", "trailing-space", "every-command-answered"},
+		"no-help-and-no-refusal": {"cut-login"},
+	} {
+		t.Run(flaw, func(t *testing.T) {
+			t.Parallel()
+			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: only}).Results {
+				if r.Status == conform.Failed || r.Status == conform.Skipped {
+					t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+				}
+			}
+		})
+	}
+}

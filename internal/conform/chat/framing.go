@@ -232,11 +232,13 @@ func endsInCR(t *conform.ServerT, alice, bob *conform.Peer, text string, ends []
 // sameAs expects the same answer to each of these lines as to the usual one.
 func sameAs(t *conform.ServerT, command string, lines ...string) {
 	p := t.Connect("carol")
-	want := usual(t, p, command)
+	earlier := usual(t, p, command)
+	want := conform.Exactly(earlier)
+	want.Is = func(got string) bool { return isAgain(got, earlier) }
 	for _, line := range lines {
 		t.Note("%s means the same as %s.", conform.Quote(line+"\n"), conform.Quote(command+"\n"))
 		p.Send(line)
-		p.Expect(conform.Exactly(want).Because(func(got string) string {
+		p.Expect(want.Because(func(got string) string {
 			if !isError(got) {
 				return ""
 			}

@@ -93,7 +93,7 @@ func (l *lane) judge(t *conform.ServerT, want conform.Want) {
 	}
 	l.Send(t.Fence().Command)
 	extra, more := answer(t, l.Peer), true
-	if extra == l.fence {
+	if isAgain(extra, l.fence) {
 		more = false
 		if isError(extra) { // it may as well answer a part of the line
 			extra, more = l.Line(conform.Silence)
@@ -110,7 +110,7 @@ func (l *lane) condemn(t *conform.ServerT, want conform.Want) {
 	const enough = 5
 	for len(l.got) < enough {
 		line, ok := l.Line(conform.Silence)
-		if !ok || len(l.got) > 1 && line == l.fence { // that answers our own question
+		if !ok || len(l.got) > 1 && isAgain(line, l.fence) { // that answers our own question
 			break
 		}
 		l.got = append(l.got, line)

@@ -89,6 +89,13 @@ func usual(t *conform.ServerT, p *conform.Peer, command string) string {
 	return line
 }
 
+// isAgain reports whether got answers the same command as the earlier answer. Only errors must have
+// the same words: the names in a list may change, and so may their order.
+func isAgain(got, earlier string) bool {
+	word, _, _ := strings.Cut(earlier, " ")
+	return got == earlier || !isError(earlier) && strings.HasPrefix(got, word+" ")
+}
+
 // hears returns the messages that have come to p. It sends a command and reads up to the
 // answer.
 func hears(t *conform.ServerT, p *conform.Peer) (messages []string) {

@@ -47,6 +47,7 @@ type guest struct {
 	blockedUntil time.Time
 
 	nextName string // see late-effect
+	helps    int    // see help-from-a-map
 }
 
 // block is how long servers block for spam. Checks must do their work within a part of it, also
@@ -182,8 +183,15 @@ func (w *wrong) answer(g *guest, line string) string {
 		return ""
 	case command == "help" && w.flaw == "no-help":
 		return ""
+	case (command == "help" || command == "dance") && w.flaw == "no-help-and-no-refusal":
+		return ""
 	case command == "help" && strings.HasPrefix(w.flaw, "own-help"):
 		return "Commands: login msg privmsg users help"
+	case command == "help" && w.flaw == "help-from-a-map":
+		names := []string{"login", "msg", "privmsg", "users", "help", "joke"}
+		g.helps++
+		first := g.helps % len(names)
+		return "supported " + strings.Join(slices.Concat(names[first:], names[:first]), " ")
 	case command == "help":
 		return "supported login msg privmsg users help joke"
 	case command == "joke" && w.flaw != "bare":
