@@ -36,6 +36,9 @@ func TestMain(m *testing.M) {
 }
 
 func runClient(name, address string) error {
+	if strings.HasPrefix(name, "terse") {
+		return runTerse(name, address)
+	}
 	program, err := zoo.Find(name)
 	if err != nil {
 		return err

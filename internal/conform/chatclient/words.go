@@ -45,6 +45,10 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		shown = append(shown, reaction{text, text[min(len(text), answered-from):]})
 		inOwnWords[i] = !found
 	}
+	var again reaction
+	if inOwnWords[0] { // before the success, which may change its menu
+		again = react(t, p, ask, refusals[0])
+	}
 	t.Note("The next attempt succeeds.")
 	if t.ByHand() {
 		ask()
@@ -61,17 +65,20 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		}
 	}
 	if inOwnWords[0] {
-		again := react(t, p, ask, refusals[0])
-		judgeWords(t, shown, right, again)
+		judgeWords(t, menu, shown, right, again)
 	}
 }
 
 // judgeWords judges a program that shows refusals in its own words. again is its reaction to
 // the first refusal when that comes again. A program that reads only a part of an answer shows
 // another part then.
-func judgeWords(t *conform.ClientT, refused []reaction, right, again reaction) {
+func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction) {
 	first, last := refused[0], refused[len(refused)-1]
-	words := cmp.Or(own(first.after, right.all), own(first.all, right.all))
+	usual := menu + right.all // the menu may show the state, which only a success changes
+	words := cmp.Or(own(first.after, usual), own(first.all, usual))
+	if words == "" {
+		t.Fail(conform.NotShown, "to show the reason", "it showed only its menu")
+	}
 	if !strings.Contains(again.all, words) {
 		t.Fail(conform.NotShown, "to show the whole reason each time", "it showed %s, but not when the same answer came again", conform.Quote(words))
 	}
