@@ -24,7 +24,12 @@ var names = []*conform.Check{
 		TestServer: func(t *conform.ServerT) {
 			alice := t.Connect("alice")
 			alice.Send("login " + alice.Name)
-			alice.Expect(conform.Exactly("loginok").Because(func(got string) string { return overlookWords(t, got, "loginok", alice.Name) }))
+			alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
+				if got == badFormat {
+					return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows up to %d", len(alice.Name), proto.MaxName)
+				}
+				return overlookWords(t, got, "loginok", alice.Name)
+			}))
 			alice.Quiet()
 		},
 	},

@@ -238,7 +238,7 @@ func (w *wrong) find(name string) *guest {
 
 func (w *wrong) login(g *guest, name string) string {
 	switch {
-	case name == "" || strings.Contains(name, " "):
+	case name == "" || strings.Contains(name, " ") || w.flaw == "short-names" && len(name) > 12:
 		return "loginerr incorrect username format"
 	case w.find(name) != nil:
 		return "loginerr username already in use"
