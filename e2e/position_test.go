@@ -127,6 +127,26 @@ func TestSlowDrag(t *testing.T) {
 	}
 }
 
+// TestHeldBarSkipsNothing reaches the end of the drawn part while the mouse rests on the scroll bar,
+// as it does on the arrow.
+func TestHeldBarSkipsNothing(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.open(1280, 800), s.dial()
+	c.lines(0, 400)
+	tb.waitText("line 399")
+	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	c.lines(400, 2000)
+	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+	tb.run(`box.dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 })); box.scrollTop = box.scrollHeight`)
+	tb.do(twoFrames)
+	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)
+	if tb.do(twoFrames); get[bool](tb, following) {
+		t.Error("the log has jumped to its end")
+	}
+	tb.waitText("line 1100")
+}
+
 // TestPinch zooms in. The page must not get smaller.
 func TestPinch(t *testing.T) {
 	s := serve(t)
@@ -305,6 +325,30 @@ func TestWireStays(t *testing.T) {
 	tb.waitText("line 504")
 	if moved := get[float64](tb, `row.getBoundingClientRect().top`) - was; math.Abs(moved) > 10 {
 		t.Errorf("the line moved by %.0f pixels", moved)
+	}
+}
+
+// TestWireFollowsAfterAnotherWindow leaves the window while a row has the focus, and returns. The
+// browser then sends these two events, but the row stays the active element.
+func TestWireFollowsAfterAnotherWindow(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	tb := s.open(1280, 800)
+	tb.click("#show-wire")
+	tb.do(twoFrames)
+	tb.run(`window.list = document.querySelector("#wire-lines"); window.row = list.lastElementChild; row.focus()`)
+	c.lines(0, 100)
+	tb.waitText("line 99")
+	tb.run(`for (const type of ["focusout", "focusin"]) row.dispatchEvent(new FocusEvent(type, { bubbles: true }))`)
+	tb.do(twoFrames)
+	if below := get[float64](tb, `list.scrollHeight - list.scrollTop - list.clientHeight`); below > 2 {
+		t.Errorf("the view is %.0f pixels above its end", below)
+	}
+	tb.run(`row.blur()`)
+	c.lines(100, 101)
+	tb.waitText("line 100")
+	if !get[bool](tb, `list.lastElementChild.tabIndex === 0`) {
+		t.Error("Tab leads to an old row, where the view would stop")
 	}
 }
 

@@ -29,3 +29,21 @@ func TestLogInSightFollows(t *testing.T) {
 		t.Error("a burst has stopped the log on a projector")
 	}
 }
+
+// TestMissedAfterOneInSight shows one message in a window without the focus, before the log is out of sight.
+func TestMissedAfterOneInSight(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.open(390, 844), s.dial()
+	tb.run(window + `put("behind")`)
+	c.lines(0, 1)
+	tb.waitText("line 0")
+	tb.click("#switch-people")
+	tb.do(twoFrames)
+	c.lines(1, 60)
+	tb.wait(`document.title === "(60) parley"`)
+	tb.run(`put("in front")`)
+	tb.click("#switch-log")
+	if tb.do(twoFrames); get[bool](tb, following) {
+		t.Error("the log has skipped the missed messages")
+	}
+}

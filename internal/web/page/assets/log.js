@@ -196,8 +196,7 @@ export class LogView {
     }
     const before = this.#drawn;
     const focused = this.#box.contains(document.activeElement);
-    // After a truncation, the first new message is one that has long been in the log.
-    const firstNew = c.firstNew && c.firstNew !== this.#firstNew && !before.has(c.firstNew) ? c.firstNew : undefined;
+    const firstNew = this.#firstMissed(c);
     this.#firstNew = c.firstNew;
     const elements = this.#elements(c, this.#start(c, this.#position?.message ?? firstNew));
     // A screen reader announces new messages, but not a whole history.
@@ -213,6 +212,18 @@ export class LogView {
     this.#drawEmpty(c);
     this.#newest = c.messages.at(-1);
     this.#loadMore();
+  }
+
+  /**
+   * Returns the first new message that the log has not shown, if the log may stop there.
+   * @param {Conversation} c
+   */
+  #firstMissed({ firstNew, unread, messages }) {
+    // After a truncation, the first new message is one that has long been in the log.
+    if (firstNew && firstNew !== this.#firstNew && !this.#drawn.has(firstNew)) return firstNew;
+    if (this.#inSight || unread === 0) return undefined;
+    // A window without the focus has shown the first unread messages, and was then hidden.
+    return messages[messages.findLastIndex((m) => this.#drawn.has(m)) + 1];
   }
 
   /**

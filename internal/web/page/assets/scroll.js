@@ -6,6 +6,9 @@ const nearEnd = 30;
 /** Browsers round positions in several ways. At the end, even a scroll downwards can move the box up by a pixel or two. */
 const rounding = 3;
 
+/** A mouse that moves by fewer pixels has rested on the scroll bar, for example on its arrow. */
+const minDrag = 10;
+
 /** Milliseconds for which a smooth scroll may continue after a key, a swipe or a turn of the wheel. */
 const smooth = 1000;
 
@@ -23,6 +26,8 @@ export class Scroll {
    * Chromium drops the next step of the drag.
    */
   held = false;
+  /** The height at which the user has pressed the scroll bar. */
+  #pressedAt = 0;
   #box;
   #listener;
   /** The position and sizes of the box when we last read them. */
@@ -54,16 +59,21 @@ export class Scroll {
     box.addEventListener("wheel", ({ deltaY }) => this.#steered(deltaY > 0), { passive: true });
     box.addEventListener("touchend", () => this.#steered(!this.following), { passive: true }); // a swipe goes on by itself
     box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["PageDown", "ArrowDown", " "].includes(key)));
-    box.addEventListener("pointerdown", ({ target, button }) => {
+    box.addEventListener("pointerdown", ({ target, button, clientY }) => {
       this.#steered(false);
+      this.#pressedAt = clientY;
       if (target === box && button === 0) this.held = true;
     });
     // If a context menu takes the release, the next move shows it.
     for (const type of /** @type {const} */ (["pointerup", "pointercancel", "pointermove"])) {
-      addEventListener(type, ({ buttons }) => {
+      addEventListener(type, ({ buttons, clientY }) => {
         if (!this.held || buttons !== 0) return;
         this.check();
         this.held = false;
+        if (Math.abs(clientY - this.#pressedAt) < minDrag && !hasEnd()) {
+          this.following = false;
+          scrolled();
+        }
         released();
       });
     }

@@ -27,6 +27,8 @@ export class WireView {
   #list = byId("wire-lines");
   #means = byId("wire-means");
   #hold = byId("wire-hold", HTMLInputElement);
+  /** The row that keeps the focus while the user is in another window. @type {EventTarget | null} */
+  #kept = null;
   #scroll = new Scroll(this.#list, { released: () => this.draw() });
 
   constructor() {
@@ -34,12 +36,15 @@ export class WireView {
     list.tabIndex = -1;
     list.addEventListener("mouseover", ({ target }) => this.#explain(rowOf(target)));
     list.addEventListener("focusin", ({ target }) => {
+      if (target === this.#kept) return;
       const row = rowOf(target);
       show(row, "line");
       this.#select(row);
       this.#explain(row);
     });
     list.addEventListener("focusout", ({ target }) => {
+      this.#kept = target === document.activeElement ? target : null;
+      if (this.#kept) return;
       show(rowOf(target), "beginning");
       this.#scroll.follow();
     });
@@ -86,7 +91,8 @@ export class WireView {
     const visible = visibleOf(lines, folded);
     list.append(...this.#pending.splice(0).map((pending, i) => this.#row(pending, lines[i], visible[i])));
     while (list.children.length > maxLines) list.firstElementChild?.remove();
-    // Tab reaches one row; the arrow keys reach the others.
+    // Tab reaches one row; the arrow keys reach the others. At an old row, the view would stop.
+    if (!focused && this.#scroll.following) list.querySelector('[tabindex="0"]')?.setAttribute("tabindex", "-1");
     if (!list.querySelector('[tabindex="0"]')) {
       const row = /** @type {HTMLElement} */ (focused && !this.#scroll.following ? list.firstElementChild : list.lastElementChild);
       row.tabIndex = 0;
