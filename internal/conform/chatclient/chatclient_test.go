@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 
 func runClient(name, address string) error {
 	if strings.HasPrefix(name, "terse") {
-		return runTerse(name, address)
+		return runTerse(name, address, os.Stdout)
 	}
 	program, err := zoo.Find(name)
 	if err != nil {

@@ -3,6 +3,7 @@ package chatclient_test
 import (
 	"bufio"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -13,7 +14,7 @@ import (
 
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It logs
 // in only once if its name says so.
-func runTerse(name, address string) (err error) {
+func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
 	keys, state := bufio.NewScanner(os.Stdin), "disconnected"
@@ -22,7 +23,7 @@ func runTerse(name, address string) (err error) {
 		answer, _ := answers.ReadString('\n')
 		return strings.TrimSpace(answer)
 	}
-	for fmt.Printf("You are %s.\n> ", state); keys.Scan(); fmt.Printf("You are %s.\n> ", state) {
+	for fmt.Fprintf(screen, "You are %s.\n> ", state); keys.Scan(); fmt.Fprintf(screen, "You are %s.\n> ", state) {
 		switch {
 		case keys.Text() == "1":
 			if conn, err = net.Dial("tcp", address); err != nil {
@@ -31,15 +32,15 @@ func runTerse(name, address string) (err error) {
 			answers, state = bufio.NewReader(conn), "connected"
 			ask("sync")
 		case keys.Text() == "3" && (state == "connected" || name != "terse-once"):
-			fmt.Print("Name: ")
+			fmt.Fprint(screen, "Name: ")
 			keys.Scan()
 			switch ask("login " + keys.Text()) {
 			case "loginok":
 				state = "authorized"
 			case "loginerr username already in use":
-				fmt.Println("Name is taken.")
+				fmt.Fprintln(screen, "Name is taken.")
 			default:
-				fmt.Println("Invalid name.")
+				fmt.Fprintln(screen, "Invalid name.")
 			}
 		}
 	}
