@@ -11,6 +11,9 @@ import (
 // needed up to 0.2 s to free 75 MiB.
 const logLimit = 8 << 20
 
+// logHeader is the size of the header of that file. A shorter one is empty, as after "echo > FILE".
+const logHeader = 32
+
 var errLogInUse = errors.New("somebody still uses the log of changes")
 
 // checkpoint copies the log into the file, in one of SQLite's modes. It returns errLogInUse unless
@@ -28,7 +31,7 @@ func checkpoint(db *sql.DB, mode string) error {
 // would write behind a hole, and might copy that hole into the file at once. The caller has locked
 // the file, so SQLite does not empty the log meanwhile.
 func (f *file) checkLog() (err error) {
-	if log, _ := f.log.Stat(); log != nil && log.Size() == 0 {
+	if log, _ := f.log.Stat(); log != nil && log.Size() < logHeader {
 		err = checkpoint(f.read, "NOOP") // only counts pages
 	}
 	if errors.Is(err, errLogInUse) || hasCode(err, ioError) {

@@ -15,18 +15,20 @@ import (
 //
 // Rules: X-4
 func TestLogEmptiedBeforeItIsCopied(t *testing.T) {
-	file := stored(t, "one")
-	synctest.Test(t, func(t *testing.T) { // time stands still, so only a commit copies the log
-		m := open(t, history.Options{File: file})
-		m.say(strings.Repeat(".", 10_000)).Stored()
-		m.h.Pragma("wal_autocheckpoint = 1")
-		must(t, os.Truncate(file+"-wal", 0))
-		if m.say("lost").Stored() || m.h.Disk().Err == nil {
-			t.Error("stored in a log without a beginning")
+	for _, rest := range []string{"", "\n"} { // echo leaves a line end
+		file := stored(t, "one")
+		synctest.Test(t, func(t *testing.T) { // time stands still, so only a commit copies the log
+			m := open(t, history.Options{File: file})
+			m.say(strings.Repeat(".", 10_000)).Stored()
+			m.h.Pragma("wal_autocheckpoint = 1")
+			must(t, os.WriteFile(file+"-wal", []byte(rest), 0o600))
+			if m.say("lost").Stored() || m.h.Disk().Err == nil {
+				t.Error("stored in a log without a beginning")
+			}
+		})
+		if got := exported(t, file); len(got) != 1 {
+			t.Errorf("the file has %v", got)
 		}
-	})
-	if got := exported(t, file); len(got) != 1 {
-		t.Errorf("the file has %v", got)
 	}
 }
 

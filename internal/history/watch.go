@@ -40,7 +40,7 @@ func (l *Log) watch() error {
 		l.watched = append(l.watched, watched{beside, info, os.Lstat})
 	}
 	if mode := l.lock.held.Mode().Perm(); !lockByName && mode&0o007 != 0 {
-		l.log.Warn("other users of this machine may use the history file: consider chmod 600", "file", l.opts.File, "mode", mode.String())
+		l.log.Warn("other users of this machine may use the history file: consider chmod 600 for it and its -wal file", "file", l.opts.File, "mode", mode.String())
 	}
 	mark, err := newMark(l.lock.file)
 	if err != nil {
@@ -156,9 +156,9 @@ func (c *contents) wasEmptied() bool {
 
 // beginsWithHole reports whether SQLite has added to a log that another program had emptied.
 func beginsWithHole(log *os.File) bool {
-	var magic [4]byte
+	var magic [3]byte // the fourth byte depends on the processor
 	_, err := log.ReadAt(magic[:], 0)
-	return err == nil && magic == [4]byte{}
+	return err == nil && magic != [3]byte{0x37, 0x7f, 0x06}
 }
 
 // setMark replaces the mark. A mark keeps its file open, and so locked.
