@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"runtime"
+	"runtime/pprof"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -84,21 +87,29 @@ func TestChangeOfManyBans(t *testing.T) {
 	if err := eve.UnmarshalText([]byte("eve")); err != nil {
 		t.Fatal(err)
 	}
-	brief := func(command string) bool {
-		began := time.Now()
-		pause := longestPause(srv, func() {
-			if reply := srv.Operate(t.Context(), control.Request{Command: command, Target: eve}); reply.Error != "" {
-				t.Error(reply.Error)
-			}
-		})
-		return pause < time.Since(began)/10
-	}
-	for range 20 { // a busy machine may pause, but not each time
-		if ban, unban := brief("ban"), brief("unban"); ban && unban {
-			return
+	for _, command := range slices.Repeat([]string{"ban", "unban"}, 3) {
+		if reply := srv.Operate(t.Context(), control.Request{Command: command, Target: eve}); reply.Error != "" {
+			t.Fatal(reply.Error)
 		}
 	}
-	t.Error("the chat stood still for a tenth of the time that a ban or an unban took")
+	stacks := allocators()
+	for _, work := range []string{"access.Bans.Index", "access.Bans.Without", "access.(*BanIndex).At"} {
+		if !slices.ContainsFunc(stacks, func(s string) bool { return strings.Contains(s, work) }) {
+			t.Errorf("the profile lacks %s", work)
+		}
+		if slices.ContainsFunc(stacks, func(s string) bool { return strings.Contains(s, work) && strings.Contains(s, "/loop.") }) {
+			t.Errorf("the loop has called %s", work)
+		}
+	}
+}
+
+// allocators returns the stacks of the heap's profile, which has every function that has allocated
+// megabytes. They say who did some work, which a clock cannot on a busy machine.
+func allocators() []string {
+	runtime.GC() // publishes the profile
+	var profile strings.Builder
+	_ = pprof.Lookup("allocs").WriteTo(&profile, 1) // a Builder does not fail
+	return strings.Split(profile.String(), "\n\n")
 }
 
 // The whole chat waits while the logins of one read are compared with the bans.
