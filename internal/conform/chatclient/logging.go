@@ -167,12 +167,13 @@ func cutOff(t *conform.ClientT) {
 func cmderr(t *conform.ClientT) {
 	p := connected(t)
 	whenSettled(t)
+	menu := t.Screen() // may show the state, which is no error
 	asks := func() { asksToLogIn(t, p) }
 	if t.ByHand() {
 		logIn(t, p, unsupported)
 		t.Sees("Does it show an error?", "to show an error")
 		logIn(t, p, "loginok")
-	} else if wrong := react(t, p, asks, unsupported); own(wrong.all, react(t, p, asks, "loginok").all) == "" {
+	} else if wrong := react(t, p, asks, unsupported); own(wrong.after, menu+react(t, p, asks, "loginok").all) == "" {
 		t.Fail(conform.NotShown, "to show an error", "it showed the same after “%s” and “loginok”", unsupported)
 	}
 	for _, c := range commands(t) {

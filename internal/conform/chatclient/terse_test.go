@@ -12,8 +12,8 @@ import (
 	"parley/internal/conform"
 )
 
-// runTerse is a client at step 5 whose refusals are shorter than its line with the state. It logs
-// in only once if its name says so.
+// runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
+// other error. Its name can make it log in only once, or repeat a refused name.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -27,7 +27,7 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 		switch {
 		case keys.Text() == "1":
 			if conn, err = net.Dial("tcp", address); err != nil {
-				return err
+				continue
 			}
 			answers, state = bufio.NewReader(conn), "connected"
 			ask("sync")
@@ -38,8 +38,11 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 			case "loginok":
 				state = "authorized"
 			case "loginerr username already in use":
+				if name == "terse-with-name" {
+					fmt.Fprint(screen, keys.Text(), ": ")
+				}
 				fmt.Fprintln(screen, "Name is taken.")
-			default:
+			case "loginerr incorrect username format":
 				fmt.Fprintln(screen, "Invalid name.")
 			}
 		}
@@ -54,6 +57,28 @@ func TestShortRefusals(t *testing.T) {
 			t.Parallel()
 			results := run(t, conform.Options{Programs: programs(t, name), Only: []string{"client-login-refused"}}).Results
 			if r := results[len(results)-1]; r.Status != conform.Remark || !strings.Contains(r.Message, "Name is taken.") {
+				t.Error(describe(r))
+			}
+		})
+	}
+}
+
+// Each check has another name, so the name is not a part of the words that they recognise.
+func TestRefusalWithTheName(t *testing.T) {
+	for _, r := range run(t, conform.Options{Programs: programs(t, "terse-with-name"), Only: []string{"client-late-answer"}}).Results {
+		if r.Status == conform.Failed || r.Status == conform.Skipped {
+			t.Error(describe(r))
+		}
+	}
+}
+
+// The line with the state differs after a success, but it is no error.
+func TestStateIsNoError(t *testing.T) {
+	for _, check := range []string{"client-nobody-listens", "client-cmderr"} {
+		t.Run(check, func(t *testing.T) {
+			t.Parallel()
+			results := run(t, conform.Options{Programs: programs(t, "terse"), Only: []string{check}}).Results
+			if r := results[len(results)-1]; r.Kind != conform.NotShown || !strings.Contains(r.Message, "it showed the same") {
 				t.Error(describe(r))
 			}
 		})

@@ -75,7 +75,9 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction) {
 	first, last := refused[0], refused[len(refused)-1]
 	usual := menu + right.all // the menu may show the state, which only a success changes
-	words := cmp.Or(own(first.after, usual), own(first.all, usual))
+	// Other checks look for these words, and have other names.
+	nameless := strings.NewReplacer(user(t), "\n").Replace
+	words := cmp.Or(own(nameless(first.after), usual), own(nameless(first.all), usual))
 	if words == "" {
 		t.Fail(conform.NotShown, "to show the reason", "it showed only its menu")
 	}
