@@ -177,12 +177,10 @@ func (m *model) paste(text string) {
 	}
 }
 
+// confirm ignores letters, because the user may be typing on behind the paste.
 func (m *model) confirm(key string) {
-	switch key {
-	case "enter", "y":
+	if key == "enter" {
 		m.sendLines(m.pasted)
-		m.resume()
-	case "n":
 		m.resume()
 	}
 }

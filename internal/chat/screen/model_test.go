@@ -172,6 +172,15 @@ func TestOnlyLongPastesAsk(t *testing.T) {
 	}
 }
 
+// The user may go on typing, and not see the question.
+func TestTextDoesNotAnswerAPaste(t *testing.T) {
+	m := online(80, 24)
+	m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
+	if m.keys("why not?"); m.mode != confirming {
+		t.Errorf("mode %d, sending %v", m.mode, m.Busy())
+	}
+}
+
 func TestPasteLosesNoSlash(t *testing.T) {
 	for _, pastes := range [][]string{{"// a"}, {"// a\nb"}, {"// a\nb\nc\nd"}, {"// ", "a\nb\nc\nd"}} {
 		m := online(80, 24)
