@@ -68,6 +68,7 @@ type Conn struct {
 // Touch makes the loop look at c in this round, because its session has new output or a
 // new state. Only the loop's goroutine may call it.
 func (c *Conn) Touch() {
+	c.loop.visits++
 	if !c.dirty {
 		c.dirty = true
 		c.loop.dirty = append(c.loop.dirty, c)

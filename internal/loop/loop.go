@@ -62,6 +62,9 @@ const (
 	// roundSize is how many bytes of answers end the reading of a round. A short line can ask for
 	// a long answer, and only the next round enforces the limit on memory (P-74).
 	roundSize = 1 << 20
+	// roundVisits is how many deliveries end the reading of a round. A short line costs one for each
+	// member, and a stop waits for several rounds (P-73).
+	roundVisits = 1 << 18
 	// longSize is how many bytes of the answers that take turns end a round. A fan-out to thousands
 	// needs hundreds of rounds, and each of them waits for that much.
 	longSize = 64 << 10
@@ -104,6 +107,7 @@ type Loop struct {
 	spoke  []*Conn // were read from, answered or refused in this round
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
+	visits int     // calls of Touch since the reading of this round began
 	heard  int     // bytes of the public messages that took effect in this sweep
 	// brought is the size of the messages that did not come from a connection in this sweep, by
 	// their recipient.
@@ -251,12 +255,12 @@ func (l *Loop) takeMail() {
 // It returns how many writes make up for the input that was no public message.
 func (l *Loop) readAll() (writes int) {
 	ready := l.ready
-	l.ready, l.input = nil, 0
+	l.ready, l.input, l.visits = nil, 0, 0
 	most := max(readSize/max(len(ready), 1), minRead)
 	answers, heard := 0, l.heard
 	l.private.full = l.private.lags
 	for i, c := range ready {
-		if l.heard >= sweepSize || l.private.full || l.input >= readSize || answers >= roundSize {
+		if l.heard >= sweepSize || l.private.full || l.input >= readSize || answers >= roundSize || l.visits >= roundVisits {
 			l.ready = append(ready[i:], l.ready...)
 			break
 		}

@@ -29,3 +29,49 @@ func TestEachRecipientHasItsTurns(t *testing.T) {
 		}
 	})
 }
+
+// speaker is a peer with one short message for everybody.
+type speaker struct {
+	Peer
+	line    []byte
+	publish func()
+}
+
+func (*speaker) Reads() bool       { return true }
+func (*speaker) Queued() int       { return 0 }
+func (*speaker) Spoken() int       { return 0 }
+func (s *speaker) Waiting() []byte { return s.line }
+
+func (s *speaker) Proceed(time.Time) {
+	s.line = nil
+	s.publish()
+}
+
+// Few bytes can cause millions of deliveries, and each step of a stop waits for the end of a round.
+//
+// Rules: P-73
+func TestDeliveriesEndARound(t *testing.T) {
+	var l Loop
+	var got, want []int
+	members := make([]Conn, 1000)
+	for i := range members {
+		members[i] = Conn{loop: &l, peer: &speaker{line: []byte("msg x\n"), publish: func() {
+			got = append(got, i)
+			for to := range members {
+				members[to].Touch()
+			}
+		}}}
+		members[i].Hear()
+		want = append(want, i)
+	}
+	for range members {
+		before := len(got)
+		l.readAll()
+		if n := (len(got) - before) * len(members); n > 300_000 {
+			t.Fatalf("%d deliveries in one round", n)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("they spoke in the order %v", got)
+	}
+}
