@@ -47,3 +47,26 @@ func TestMissedAfterOneInSight(t *testing.T) {
 		t.Error("the log has skipped the missed messages")
 	}
 }
+
+// TestDragToTheEndWithoutConnection returns to a page that cannot connect, and skips what is unread.
+func TestDragToTheEndWithoutConnection(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c, n := s.dial(), s.proxy()
+	tb := s.open(1280, 800)
+	c.lines(0, 400)
+	tb.waitText("line 399")
+	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	c.lines(400, 2000)
+	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+	n.block(true)
+	n.disconnect()
+	tb.wait(`document.body.dataset.state !== "anonymous"`)
+	tb.run(window + `put("away"); put("in front")`)
+	tb.run(`box.dispatchEvent(new PointerEvent("pointerdown", { clientY: 100 })); box.scrollTop = box.scrollHeight`)
+	tb.do(twoFrames)
+	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)
+	if tb.do(twoFrames); !get[bool](tb, following) {
+		t.Error("the log has stopped before its end")
+	}
+}

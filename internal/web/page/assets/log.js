@@ -45,7 +45,10 @@ export class LogView {
   #latest = byId("latest");
   #empty = byId("empty");
   #scroll = new Scroll(this.#box, {
-    released: () => this.#chat.onchange(),
+    released: () => {
+      this.#updateSeen();
+      this.#chat.onchange();
+    },
     scrolled: () => this.#scrolled(),
     resized: () => this.#resized(),
     hasEnd: () => !this.#newest || this.#drawn.has(this.#newest),
@@ -221,7 +224,7 @@ export class LogView {
   #firstMissed({ firstNew, unread, messages }) {
     // After a truncation, the first new message is one that has long been in the log.
     if (firstNew && firstNew !== this.#firstNew && !this.#drawn.has(firstNew)) return firstNew;
-    if (this.#inSight || unread === 0) return undefined;
+    if (this.#inSight || unread === 0 || this.#drawn.size === 0) return undefined;
     // A window without the focus has shown the first unread messages, and was then hidden.
     return messages[messages.findLastIndex((m) => this.#drawn.has(m)) + 1];
   }
