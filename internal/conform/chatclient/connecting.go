@@ -50,8 +50,7 @@ func nobodyListens(t *conform.ClientT) {
 	t.StartProgramFixed()
 	t.StopListening()
 	from := whenSettled(t)
-	menu := t.Screen() // may show the state, which is no error
-	prompt := promptOf(menu)
+	prompt := promptOf(t.Screen())
 	t.Note("The server is not running now.")
 	t.Choose("connect")
 	if t.ByHand() {
@@ -67,7 +66,7 @@ func nobodyListens(t *conform.ClientT) {
 		return
 	}
 	t.Settled(from)
-	if own(failed, menu+t.Screen()[from:]) == "" {
+	if own(failed, t.Screen()[from:]) == "" {
 		t.Fail(conform.NotShown, "to show an error about the connection", "it showed the same without a server as with one")
 	}
 }

@@ -173,7 +173,7 @@ func cmderr(t *conform.ClientT) {
 		logIn(t, p, unsupported)
 		t.Sees("Does it show an error?", "to show an error")
 		logIn(t, p, "loginok")
-	} else if wrong := react(t, p, asks, unsupported); own(wrong.after, menu+react(t, p, asks, "loginok").all) == "" {
+	} else if wrong := react(t, p, asks, unsupported); own(wrong.all, menu+react(t, p, asks, "loginok").all) == "" || own(wrong.after, menu) == "" {
 		t.Fail(conform.NotShown, "to show an error", "it showed the same after “%s” and “loginok”", unsupported)
 	}
 	for _, c := range commands(t) {

@@ -13,7 +13,8 @@ import (
 )
 
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
-// other error. Its name can make it log in only once, or repeat a refused name.
+// other error. Its name can make it log in only once, repeat a refused name, or hide
+// refusals after a login.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -27,14 +28,18 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 		switch {
 		case keys.Text() == "1":
 			if conn, err = net.Dial("tcp", address); err != nil {
-				continue
+				return err
 			}
 			answers, state = bufio.NewReader(conn), "connected"
 			ask("sync")
 		case keys.Text() == "3" && (state == "connected" || name != "terse-once"):
 			fmt.Fprint(screen, "Name: ")
 			keys.Scan()
-			switch ask("login " + keys.Text()) {
+			answer := ask("login " + keys.Text())
+			if name == "terse-after-login" && state == "authorized" {
+				continue
+			}
+			switch answer {
 			case "loginok":
 				state = "authorized"
 			case "loginerr username already in use":
@@ -74,11 +79,11 @@ func TestRefusalWithTheName(t *testing.T) {
 
 // The line with the state differs after a success, but it is no error.
 func TestStateIsNoError(t *testing.T) {
-	for _, check := range []string{"client-nobody-listens", "client-cmderr"} {
-		t.Run(check, func(t *testing.T) {
+	for name, check := range map[string]string{"terse": "client-cmderr", "terse-after-login": "client-login-refused"} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			results := run(t, conform.Options{Programs: programs(t, "terse"), Only: []string{check}}).Results
-			if r := results[len(results)-1]; r.Kind != conform.NotShown || !strings.Contains(r.Message, "it showed the same") {
+			results := run(t, conform.Options{Programs: programs(t, name), Only: []string{check}}).Results
+			if r := results[len(results)-1]; r.Kind != conform.NotShown {
 				t.Error(describe(r))
 			}
 		})

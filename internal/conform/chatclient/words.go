@@ -45,10 +45,6 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		shown = append(shown, reaction{text, text[min(len(text), answered-from):]})
 		inOwnWords[i] = !found
 	}
-	var again reaction
-	if inOwnWords[0] { // before the success, which may change its menu
-		again = react(t, p, ask, refusals[0])
-	}
 	t.Note("The next attempt succeeds.")
 	if t.ByHand() {
 		ask()
@@ -65,6 +61,11 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		}
 	}
 	if inOwnWords[0] {
+		// Not before the success: a program may count refusals, or keep the last one on its screen.
+		again := shown[0]
+		if !t.Manages(func() { again = react(t, p, ask, refusals[0]) }) { // it may log in only once
+			t.NotCrashed()
+		}
 		judgeWords(t, menu, shown, right, again)
 	}
 }
@@ -78,7 +79,7 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 	// Other checks look for these words, and have other names.
 	nameless := strings.NewReplacer(user(t), "\n").Replace
 	words := cmp.Or(own(nameless(first.after), usual), own(nameless(first.all), usual))
-	if words == "" {
+	if words == "" || own(first.after, menu) == "" { // its question and its menu may share a line
 		t.Fail(conform.NotShown, "to show the reason", "it showed only its menu")
 	}
 	if !strings.Contains(again.all, words) {
