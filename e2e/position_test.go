@@ -131,13 +131,8 @@ func TestSlowDrag(t *testing.T) {
 // as it does on the arrow.
 func TestHeldBarSkipsNothing(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
-	tb, c := s.open(1280, 800), s.dial()
-	c.lines(0, 400)
-	tb.waitText("line 399")
-	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
-	tb.wait(`!document.querySelector("#latest").hidden`)
-	c.lines(400, 2000)
-	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+	tb := s.open(1280, 800)
+	tb.fallBehind(s.dial())
 	tb.run(`box.dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 })); box.scrollTop = box.scrollHeight`)
 	tb.do(twoFrames)
 	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)

@@ -53,12 +53,7 @@ func TestDragToTheEndWithoutConnection(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	c, n := s.dial(), s.proxy()
 	tb := s.open(1280, 800)
-	c.lines(0, 400)
-	tb.waitText("line 399")
-	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
-	tb.wait(`!document.querySelector("#latest").hidden`)
-	c.lines(400, 2000)
-	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+	tb.fallBehind(c)
 	n.block(true)
 	n.disconnect()
 	tb.wait(`document.body.dataset.state !== "anonymous"`)
@@ -69,4 +64,15 @@ func TestDragToTheEndWithoutConnection(t *testing.T) {
 	if tb.do(twoFrames); !get[bool](tb, following) {
 		t.Error("the log has stopped before its end")
 	}
+}
+
+// fallBehind leaves the reader at the top of the log, named box, with more unread messages than it draws.
+func (tb *tab) fallBehind(c *client) {
+	tb.t.Helper()
+	c.lines(0, 400)
+	tb.waitText("line 399")
+	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	c.lines(400, 2000)
+	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
 }
