@@ -3,7 +3,6 @@
 package history_test
 
 import (
-	"errors"
 	"os"
 	"testing"
 
@@ -20,9 +19,8 @@ func TestMovedFileLeavesALink(t *testing.T) {
 	if !m.say("before").Stored() {
 		t.Fatal("not stored, to begin with")
 	}
-	if err := errors.Join(os.Rename(file, file+".moved"), os.Symlink(file+".moved", file)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Rename(file, file+".moved"))
+	must(t, os.Symlink(file+".moved", file))
 	if m.say("after").Stored() || m.h.Disk().Err == nil {
 		t.Error("a message counts as stored, in a log that belongs to no file")
 	}
