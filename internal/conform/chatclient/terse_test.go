@@ -2,6 +2,7 @@ package chatclient_test
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -13,8 +14,8 @@ import (
 )
 
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
-// other error. Its name can make it log in only once, repeat a refused name, or hide
-// refusals after a login.
+// other error. Its name can make it log in only once, end at a choice that is no number, repeat a
+// refused name, or hide refusals after a login.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -32,7 +33,9 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 			}
 			answers, state = bufio.NewReader(conn), "connected"
 			ask("sync")
-		case keys.Text() == "3" && (state == "connected" || name != "terse-once"):
+		case len(keys.Text()) > 1 && name == "terse-once-strict":
+			return errors.New("that is no number")
+		case keys.Text() == "3" && (state == "connected" || !strings.HasPrefix(name, "terse-once")):
 			fmt.Fprint(screen, "Name: ")
 			keys.Scan()
 			answer := ask("login " + keys.Text())
@@ -57,7 +60,7 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 
 // The template's line with the state is not a part of a refusal.
 func TestShortRefusals(t *testing.T) {
-	for _, name := range []string{"terse", "terse-once"} {
+	for _, name := range []string{"terse", "terse-once", "terse-once-strict"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			results := run(t, conform.Options{Programs: programs(t, name), Only: []string{"client-login-refused"}}).Results

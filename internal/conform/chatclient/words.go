@@ -63,9 +63,8 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 	if inOwnWords[0] {
 		// Not before the success: a program may count refusals, or keep the last one on its screen.
 		again := shown[0]
-		if !t.Manages(func() { again = react(t, p, ask, refusals[0]) }) { // it may log in only once
-			t.NotCrashed()
-		}
+		// It may log in only once. Then its menu gets the name as a choice, and may not survive that.
+		t.Manages(func() { again = react(t, p, ask, refusals[0]) })
 		judgeWords(t, menu, shown, right, again)
 	}
 }
