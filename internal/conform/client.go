@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -133,22 +134,17 @@ func (t *ClientT) ChooseWhile(meanwhile func(), action string, args ...string) {
 		t.enter(keys) // one request to a person, without a line end
 		return
 	}
-	if !t.Await(StartTime, func() bool { return t.Screen() != "" }) {
-		t.failIfEnded("to show its menu", 0)
-		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
+	t.awaitMenu()
+	if screen := t.Screen(); t.rig.Last == "" {
+		t.promptEnd = screen[max(0, len(screen)-2):]
 	}
-	for i := strings.Count(keys, "\n"); i > 0; i-- {
-		line, rest, _ := strings.Cut(keys, "\n")
-		t.awaitPrompt()
-		if screen := t.Screen(); t.rig.Last == "" {
-			t.promptEnd = screen[max(0, len(screen)-2):]
-		}
-		if i == 1 {
-			meanwhile()
-		}
-		t.enter(line + "\n")
-		keys = rest
+	lines := slices.Collect(strings.Lines(keys))
+	for _, line := range lines[:len(lines)-1] {
+		t.enter(line)
+		t.awaitQuestion()
 	}
+	meanwhile()
+	t.enter(lines[len(lines)-1])
 }
 
 const (
@@ -162,14 +158,35 @@ const (
 	hesitation = 1500 * time.Millisecond
 )
 
-// awaitPrompt waits until the program has reacted to the last action and seems to wait
-// for input. A program that reopens its input for each question would lose anything
-// typed earlier.
-func (t *ClientT) awaitPrompt() {
-	if !t.ByHand() {
-		t.await(reaction, t.rig.Reacted)
-		t.awaitQuiet(pause)
+// awaitMenu waits until the program can take the first line of an action. If its prompt is an
+// unfinished line, a finished one means that it is busy. It may pause, or wait for the answer to a
+// query. Node's readline drops what is typed meanwhile.
+func (t *ClientT) awaitMenu() {
+	if !t.Await(StartTime, func() bool { return t.Screen() != "" }) {
+		t.failIfEnded("to show its menu", 0)
+		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
 	}
+	t.Await(reaction, t.rig.Reacted)
+	t.awaitPrompt(pause, func() bool { return !isUnfinished(t.promptEnd) || isUnfinished(t.Screen()) })
+}
+
+// awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
+// stays false for long.
+func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
+	if t.awaitQuiet(quiet); !prompts() {
+		t.Await(hesitation, prompts)
+		t.awaitQuiet(quiet)
+	}
+}
+
+func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(text, "\n") }
+
+// awaitQuestion waits until the program has reacted to a line and seems to wait for the next one.
+// A program that reopens its input for each question would lose anything typed earlier. It answers
+// no query, because that may be the command which the check wants to judge.
+func (t *ClientT) awaitQuestion() {
+	t.await(reaction, t.rig.Reacted)
+	t.awaitQuiet(pause)
 }
 
 func (t *ClientT) enter(keys string) {
@@ -260,11 +277,7 @@ func (t *ClientT) Settled(from int) string {
 		within = max(within, StartTime)
 	}
 	t.Await(within, func() bool { return len(t.Screen()) > from })
-	t.awaitQuiet(Silence)
-	if prompts := func() bool { return strings.HasSuffix(t.Screen(), t.promptEnd) }; !prompts() {
-		t.Await(hesitation, prompts)
-		t.awaitQuiet(Silence)
-	}
+	t.awaitPrompt(Silence, func() bool { return strings.HasSuffix(t.Screen(), t.promptEnd) })
 	return t.Screen()[from:]
 }
 

@@ -14,8 +14,8 @@ import (
 )
 
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
-// other error. Its name can make it log in only once, end at a choice that is no number, repeat a
-// refused name, or hide refusals after a login.
+// other error. Its name can make it log in only once, repeat a refused name, or hide refusals after
+// a login. A strict one ends at a choice that is no number.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
