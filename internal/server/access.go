@@ -17,6 +17,7 @@ func (s *Server) openGate(opts Options) error {
 		s.maxVisits = max(s.maxVisits/2, 1) // a download has a socket and a file open
 	}
 	s.proxies, s.headers = opts.Proxies, make(chan struct{}, maxHeaders)
+	s.bans.Store(new(access.BanIndex))
 	if s.bansFile = opts.Bans; s.bansFile == "" {
 		return nil
 	}
@@ -24,7 +25,7 @@ func (s *Server) openGate(opts Options) error {
 	if err != nil {
 		return &OptionError{"bans", err.Error()}
 	}
-	s.bans = bans.Index()
+	s.bans.Store(new(bans.Index()))
 	return nil
 }
 
@@ -46,7 +47,7 @@ func (p *place) refusal() refusal {
 // objection returns why a connection gets no session, if there is a reason. The loop calls it.
 // So no ban or reload can come between this check and the session, and a TLS client can read why.
 func (s *Server) objection(svc *service, ip netip.Addr, secure bool, at place) (why refusal, objects bool) {
-	switch ban := s.bans.Line(s.loop.Now(), "", ip); {
+	switch ban := s.bans.Load().Line(s.loop.Now(), "", ip); {
 	case ban != "":
 		return refusal{"banned", session.Banned, ban}, true
 	case !at.taken:
@@ -57,6 +58,11 @@ func (s *Server) objection(svc *service, ip netip.Addr, secure bool, at place) (
 		return refusal{"token_needs_tls", session.NoToken, proto.CmdTokenNeedsTLS}, true
 	}
 	return why, false
+}
+
+// welcomes reports whether neither a ban nor the lists exclude ip. Any goroutine may call it.
+func (s *Server) welcomes(ip netip.Addr) bool {
+	return s.gate.allows(ip) && s.bans.Load().Line(time.Now(), "", ip) == ""
 }
 
 // adds reports whether svc is the warm-up service.
@@ -94,5 +100,5 @@ func (v *visit) counted(allowed bool, flag string) bool {
 
 // Banned implements [session.Guard].
 func (v *visit) Banned(now time.Time, name string) string {
-	return v.svc.server.bans.Line(now, name, v.remote.Addr())
+	return v.svc.server.bans.Load().Line(now, name, v.remote.Addr())
 }

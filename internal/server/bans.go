@@ -16,9 +16,8 @@ import (
 
 // currentBans returns the bans that have not expired, and the loop's time.
 func (s *Server) currentBans() (_ access.Bans, now time.Time) {
-	var index access.BanIndex
-	s.loop.Do(func() { index, now = s.bans, s.loop.Now() })
-	return index.At(now), now
+	s.loop.Do(func() { now = s.loop.Now() })
+	return s.bans.Load().At(now), now
 }
 
 func (s *Server) ban(ctx context.Context, r control.Request) (reply control.Reply) {
@@ -34,7 +33,7 @@ func (s *Server) ban(ctx context.Context, r control.Request) (reply control.Repl
 	index := bans.Index()
 	s.loop.Do(func() {
 		if reply = s.expel(r, session.Banned, ban.Line()); reply.Error == "" {
-			s.bans = index
+			s.bans.Store(&index)
 		}
 	})
 	if reply.Error != "" {
@@ -53,8 +52,7 @@ func (s *Server) unban(ctx context.Context, t access.Target) control.Reply {
 	if len(rest) == len(bans) {
 		return failure("there is no ban of %s; see parley admin bans", t)
 	}
-	index := rest.Index()
-	s.loop.Do(func() { s.bans = index })
+	s.bans.Store(new(rest.Index()))
 	return control.Reply{Bans: rest, Warning: s.saveBans(ctx, rest)}
 }
 

@@ -2,6 +2,8 @@ package server_test
 
 import (
 	"context"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,5 +37,39 @@ func TestBansThatBlock(t *testing.T) {
 	r := srv.Operate(t.Context(), order(t, "ban", "mallory"))
 	if bans, err := access.OpenBans(opts.Bans); len(bans) != 2 || r.Warning != "" {
 		t.Errorf("the file has %v, %v; warning %q", bans, err, r.Warning)
+	}
+}
+
+// A client that reads slowly cannot outlast a ban, even if its session has ended before. The short
+// answer fits into the kernel.
+//
+// Rules: P-75
+func TestBanEndsATrickle(t *testing.T) {
+	const size = 16_000
+	for name, messages := range map[string]int{"in the kernel": 6, "in the outbox": 60} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			opts := options()
+			opts.SpamRate, opts.WriteTimeout, opts.PeerTimeout = 0, 2*time.Second, 2*time.Second
+			srv, addrs := start(t, opts)
+			other := join(t, addrs["chat"])
+			for range messages {
+				other.expect("msg "+strings.Repeat("x", size), "msgok 0")
+			}
+			conn := dialNarrow(t, addrs["chat"])
+			io.WriteString(conn, "history 100\n")
+			conn.(*net.TCPConn).CloseWrite()
+			const reads = 100
+			part := make([]byte, messages*size/reads)
+			for i, tick := 0, time.Tick(100*time.Millisecond); i < reads; i++ {
+				if _, err := io.ReadFull(conn, part); err != nil {
+					return
+				}
+				if <-tick; i == 5 {
+					srv.Operate(t.Context(), order(t, "ban", "127.0.0.1"))
+				}
+			}
+			t.Error("it has kept its place to the end")
+		})
 	}
 }

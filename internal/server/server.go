@@ -59,6 +59,7 @@ type Server struct {
 	history  *history.Log         // nil in a cluster
 	commits  prometheus.Histogram // the time until the history's groups are on disk
 	gate     *gate
+	bans     atomic.Pointer[access.BanIndex] // an index does not change
 	bansFile string
 	services []*service
 	admin    *service // one of them, or nil: it is closed last
@@ -94,7 +95,6 @@ type Server struct {
 	peers    map[peer]struct{} // everybody who is connected
 	ids      uint64            // the number of the newest session
 	observer func(Connection) Observer
-	bans     access.BanIndex
 	ended    []control.Session // the latest sessions of the chat, oldest first
 	// Sessions that the log tells about, in the minute that began then.
 	minute time.Time

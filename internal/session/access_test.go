@@ -46,6 +46,26 @@ func TestExpelWhileAsking(t *testing.T) {
 	}
 }
 
+// An expelled peer cannot stay by reading slowly.
+//
+// Rules: P-75
+func TestExpelledPeerHasOneTimeout(t *testing.T) {
+	r := newRoom(t)
+	p := r.join()
+	p.send("help\n")
+	p.take(1)
+	r.pass(9 * time.Second)
+	for left := r.opts.WriteTimeout; left > 0; left -= time.Second {
+		p.Expel(r.now, session.Kicked, proto.CmdKicked)
+		if p.take(1); p.Deadline().Sub(r.now) != left {
+			t.Fatalf("%v are left, want %v", p.Deadline().Sub(r.now), left)
+		}
+		r.pass(time.Second)
+	}
+	p.Timeout(r.now)
+	p.ends(session.Lingering, session.Kicked)
+}
+
 // A WebSocket that misses its ping during a query ends too.
 //
 // Rules: P-91

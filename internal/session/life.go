@@ -66,6 +66,7 @@ type Life struct {
 	left     bool // the session is no longer a member
 	broken   bool // sending has failed
 	stopping bool
+	expelled bool // taking output no longer restarts the write timeout
 	locked   bool // the peer still owes a token, and is not a member
 	idle     bool // the request that Asking waits for has no effect except its answer
 	hurried  bool // the lines of a broken connection get no more than lastWords
@@ -229,8 +230,13 @@ func (l *Life) Stop(now time.Time, r Reason) {
 }
 
 // Expel sends a last line behind the output, and ends the session in order. Lines that wait
-// have no effect (P-75).
+// have no effect (P-75). The peer has one more write timeout for all its output, even if the session
+// was ending already.
 func (l *Life) Expel(now time.Time, r Reason, line string) {
+	if !l.expelled && !l.wrote.IsZero() {
+		l.wrote = now
+	}
+	l.expelled = true
 	if l.state < Draining {
 		l.Reply(line)
 		l.Drain(now, r)
@@ -251,7 +257,7 @@ func (l *Life) Wrote(now time.Time, n int) {
 	switch {
 	case !l.out.ready():
 		l.wrote = time.Time{}
-	case n > 0 || l.wrote.IsZero():
+	case n > 0 && !l.expelled || l.wrote.IsZero():
 		l.wrote = now
 	}
 	l.resume(now)

@@ -26,8 +26,8 @@ func TailOf(fd uintptr) *Tail {
 }
 
 // Wait returns when the tail is sent, or ctx ends. If the peer takes nothing for timeout, Wait
-// gives up, and [Tail.Close] resets the connection.
-func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
+// gives up, and [Tail.Close] resets the connection. What it takes counts only while it is welcome.
+func (t *Tail) Wait(ctx context.Context, timeout time.Duration, welcome func() bool) {
 	left, since := notSent(t.fd), time.Now()
 	// The pause grows slowly, because the tail keeps its place until the next look.
 	for pause := 10 * time.Millisecond; left > 0; pause = min(pause+pause/8, time.Second) {
@@ -36,7 +36,7 @@ func (t *Tail) Wait(ctx context.Context, timeout time.Duration) {
 			return
 		case <-time.After(pause): // after a shutdown, a socket always reports that it is ready
 		}
-		if n := notSent(t.fd); n < left {
+		if n := notSent(t.fd); n == 0 || n < left && welcome() {
 			left, since = n, time.Now()
 		} else if time.Since(since) >= timeout {
 			_ = unix.SetsockoptLinger(t.fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})

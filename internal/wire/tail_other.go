@@ -17,7 +17,7 @@ func TailOf(uintptr) *Tail { return nil }
 func Abandon(uintptr, time.Duration) {}
 
 // Wait does nothing.
-func (*Tail) Wait(context.Context, time.Duration) {}
+func (*Tail) Wait(context.Context, time.Duration, func() bool) {}
 
 // Close does nothing.
 func (*Tail) Close() {}
