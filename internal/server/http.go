@@ -40,7 +40,7 @@ func (s *Server) newHTTP(handler http.Handler, answer time.Duration, changed fun
 		ErrorLog:       log.New(&httpReports{log: s.log}, "", 0), //nolint:forbidigo // the server takes no other kind of log
 		ConnState: func(nc net.Conn, state http.ConnState) {
 			if changed(nc, state); state == http.StateIdle { // a handler would not see OPTIONS *
-				visitorOf(nc).Share.Wait(requestSize)
+				visitorOf(nc).answered()
 			}
 		},
 	}
@@ -120,6 +120,14 @@ type visitor struct {
 
 // RemoteAddr returns the address of the client, also behind a proxy.
 func (v *visitor) RemoteAddr() net.Addr { return v.client }
+
+// answered comes between two requests. Without it, an address that a reload has excluded could keep its
+// places with further requests (P-75).
+func (v *visitor) answered() {
+	if v.Share.Wait(requestSize); !v.gate.allows(v.ip) {
+		_ = v.Close()
+	}
+}
 
 // Close returns the place once the descriptor is free.
 func (v *visitor) Close() error {

@@ -168,8 +168,22 @@ func TestReloadReachesSessions(t *testing.T) {
 	}
 	dial(t, addrs["chat"]).expect("joke", "cmderr token required")
 
+	browser := dial(t, addrs["web"])
+	ask := func() {
+		io.WriteString(browser, "OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\n")
+		if answer, err := http.ReadResponse(browser.lines, nil); err == nil {
+			answer.Body.Close()
+		}
+	}
+	ask()
+
 	opts.Deny.Set("127.0.0.1")
 	reload(t, srv, opts)
+	ask()
+	io.WriteString(browser, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+	if line, err := browser.lines.ReadString('\n'); err == nil {
+		t.Errorf("a connection to the page stays open: %s", line)
+	}
 	lastWords(t, alice, "cmderr address not allowed\n")
 	lastWords(t, dial(t, addrs["chat"]), "cmderr address not allowed\n")
 	if answer, err := http.ReadResponse(dial(t, addrs["web"]).lines, nil); err != nil || answer.Body.Close() != nil || answer.StatusCode != http.StatusForbidden {
