@@ -3,6 +3,8 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 )
 
 // TestLogInSightFollows has a first new message that is higher than the log. The user has not left.
@@ -63,6 +65,78 @@ func TestDragToTheEndWithoutConnection(t *testing.T) {
 	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)
 	if tb.do(twoFrames); !get[bool](tb, following) {
 		t.Error("the log has stopped before its end")
+	}
+}
+
+// TestPressWhileCatchingUp rests the mouse on the scroll bar while the missed messages arrive.
+func TestPressWhileCatchingUp(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c, n := s.dial(), s.proxy()
+	c.lines(0, 60)
+	tb := s.open(390, 844)
+	tb.waitText("line 59")
+	n.block(true)
+	n.disconnect()
+	tb.wait(`document.body.dataset.state !== "anonymous"`)
+	c.lines(60, 160)
+	tb.run(`document.querySelector("#log").dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 }))`)
+	n.block(false)
+	tb.wait(`document.title === "(100) parley"`)
+	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)
+	tb.waitText("line 60")
+	if tb.do(twoFrames); get[bool](tb, following) {
+		t.Error("the log has skipped the missed messages")
+	}
+}
+
+// TestUnansweredMessageMovesAlone reads behind a message of ours that then moves to the end.
+func TestUnansweredMessageMovesAlone(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c, n := s.dial(), s.proxy()
+	c.lines(0, 60)
+	tb := s.open(390, 844)
+	tb.waitText("line 59")
+	// The message gets lost, and the second request for missed messages waits with all behind it.
+	tb.run(`const { send } = WebSocket.prototype, held = [];
+		let requests = 0;
+		WebSocket.prototype.send = function (line) {
+			if (line.startsWith("history since")) requests++;
+			if (requests > 1) held.push(() => send.call(this, line));
+			else if (!line.startsWith("msg ")) send.call(this, line);
+		};
+		window.release = () => { WebSocket.prototype.send = send; for (const late of held) late(); }`)
+	tb.send(strings.Repeat("mine ", 30))
+	n.block(true)
+	n.disconnect()
+	tb.wait(`document.querySelector("#log .unsure") !== null`)
+	c.lines(60, 160)
+	n.block(false)
+	tb.wait(`!document.querySelector("#latest").hidden`)
+	tb.run(`document.querySelector("#log .unsure").scrollIntoView()`)
+	tb.do(twoFrames)
+	tb.run(`release()`)
+	tb.wait(`document.querySelector("#log .refused") !== null`)
+	tb.do(twoFrames)
+	if top := get[float64](tb, `document.querySelector("#log .new").getBoundingClientRect().top`); top < 0 {
+		t.Errorf("the first missed message is %.0f pixels above the window", -top)
+	}
+}
+
+// TestTurnWithinALongMessage turns a phone, which makes the message that fills the log half as high.
+func TestTurnWithinALongMessage(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.open(360, 640), s.dial()
+	c.request("msg "+strings.Repeat("some ordinary words ", 200), "msgok")
+	tb.click("#log .text button")
+	c.lines(0, 40)
+	tb.waitText("line 39")
+	const below = `(text.getBoundingClientRect().bottom - box.getBoundingClientRect().top)`
+	tb.run(`window.box = document.querySelector("#log"); window.text = box.querySelector(".text");
+		box.scrollTop += ` + below + ` - box.clientHeight - 40`)
+	tb.do(twoFrames, chromedp.EmulateViewport(640, 360))
+	tb.wait(`innerWidth === 640 && document.body.clientHeight === 360`)
+	if tb.do(twoFrames); get[float64](tb, below) < 100 {
+		t.Errorf("the message ends %.0f pixels below the top of the log", get[float64](tb, below))
 	}
 }
 

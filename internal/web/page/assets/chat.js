@@ -347,7 +347,7 @@ export class Chat {
   addOwn(name, text) {
     const c = this.conversation(name);
     const m = this.#make(c, this.me.name, clean(text), { mine: true, state: "waiting" });
-    c.firstNew = null;
+    if (c.unread === 0) c.firstNew = null;
     c.insert(m);
     this.#limit(c);
     this.onchange();

@@ -37,7 +37,10 @@ export class LogView {
   #firstNew = null;
   /** Has the log been on the screen since it last drew its conversation? */
   #inSight = false;
-  /** The first visible message and its position, unless the user is at the end. @type {{ message: Message, top: number } | null} */
+  /**
+   * The first visible message, with the position and the height of its text, unless the user is at the end.
+   * @type {{ message: Message, top: number, height: number } | null}
+   */
   #position = null;
   /** The newest message when the log was last drawn. @type {Message | undefined} */
   #newest;
@@ -45,10 +48,7 @@ export class LogView {
   #latest = byId("latest");
   #empty = byId("empty");
   #scroll = new Scroll(this.#box, {
-    released: () => {
-      this.#updateSeen();
-      this.#chat.onchange();
-    },
+    released: (dragged) => this.#released(dragged),
     scrolled: () => this.#scrolled(),
     resized: () => this.#resized(),
     hasEnd: () => !this.#newest || this.#drawn.has(this.#newest),
@@ -102,7 +102,7 @@ export class LogView {
     if (!message || this.#drawn.has(message)) return;
     this.#scroll.check();
     this.#scroll.following = false;
-    this.#position = { message, top: this.#box.clientHeight }; // the box stops at its top
+    this.#position = { message, top: this.#box.clientHeight, height: 0 }; // the box stops at its top
     this.draw();
     this.#savePosition();
   }
@@ -192,7 +192,7 @@ export class LogView {
       this.#scroll.following = true;
       this.#position = this.#firstNew = null;
     }
-    if (this.#scroll.held && !switched) return this.#wait(c);
+    if (this.#scroll.held && !switched) return this.#wait();
     if (this.#position && this.#scroll.atEnd && this.#isNewestNext(c)) {
       this.#scroll.following = true;
       this.#position = null;
@@ -238,14 +238,19 @@ export class LogView {
     return before !== undefined && before !== messages.at(-1) && this.#drawn.has(before);
   }
 
-  /**
-   * Only counts new messages, while the user holds the scroll bar.
-   * @param {Conversation} c
-   */
-  #wait(c) {
-    this.#firstNew = c.firstNew; // a drag to the end does not stop there
+  /** Only counts new messages, while the user holds the scroll bar. */
+  #wait() {
     this.#updateSeen();
     this.#drawLatest();
+  }
+
+  /** @param {boolean} dragged a drag to the end does not stop at what has arrived meanwhile */
+  #released(dragged) {
+    if (dragged) {
+      this.#firstNew = this.#conversation?.firstNew ?? null;
+      this.#updateSeen();
+    }
+    this.#chat.onchange();
   }
 
   /**
@@ -333,7 +338,7 @@ export class LogView {
     });
     const discard = button("small", "Discard", () => {
       const next = c.messages[c.messages.indexOf(m) + 1];
-      if (next && this.#position?.message === m) this.#position = { message: next, top: this.#topOf(next) };
+      if (next && this.#position?.message === m) this.#position = this.#positionOf(next);
       this.#chat.discard(c, m);
       this.#moveFocus();
     });
@@ -342,21 +347,23 @@ export class LogView {
 
   #savePosition() {
     const message = this.#scroll.following ? undefined : this.#firstVisible();
-    this.#position = message ? { message, top: this.#topOf(message) } : null;
+    this.#position = message ? this.#positionOf(message) : null;
   }
 
   /** Scrolls so that the saved message is where it was. */
   #restorePosition() {
     if (!this.#position || this.#box.clientHeight === 0) return;
-    const { message, top } = this.#position;
-    const moved = this.#topOf(message) - top;
+    const { message, top, height } = this.#position;
+    const now = this.#positionOf(message);
+    // With another width, the part of a long text above the box has another height.
+    const moved = now.top - (top < 0 && height > 0 ? (top * now.height) / height : top);
     if (!this.#drawn.has(message)) this.#scroll.following = true;
     else if (Math.abs(moved) >= 0.5) this.#box.scrollTop += moved; // in WebKit, even adding 0 ends a smooth scroll
   }
 
   /**
    * Returns the first message whose beginning is visible. If one long message fills the
-   * box, returns that.
+   * box, returns that. It passes over messages without an answer, because they may move to the end.
    * @returns {Message | undefined}
    */
   #firstVisible() {
@@ -370,16 +377,17 @@ export class LogView {
       if (elements[middle].offsetTop >= scrollTop) high = middle;
       else low = middle + 1;
     }
-    return messages[low > 0 && elements[low].offsetTop > scrollTop + clientHeight ? low - 1 : low];
+    if (low > 0 && elements[low].offsetTop > scrollTop + clientHeight) low--;
+    return messages.slice(low).find(({ state }) => state === "sent" || state === "refused") ?? messages[low];
   }
 
   /**
    * Returns the position of a message's text in the box. The lines above the text may change.
-   * @param {Message} m
+   * @param {Message} message
    */
-  #topOf(m) {
-    const top = (/** @type {Element | null | undefined} */ e) => e?.getBoundingClientRect().top ?? 0;
-    return top(this.#drawn.get(m)?.element.querySelector(".text")) - top(this.#box);
+  #positionOf(message) {
+    const text = this.#drawn.get(message)?.element.querySelector(".text")?.getBoundingClientRect();
+    return { message, top: (text?.top ?? 0) - this.#box.getBoundingClientRect().top, height: text?.height ?? 0 };
   }
 
   #drawLatest() {

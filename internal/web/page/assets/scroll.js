@@ -42,7 +42,7 @@ export class Scroll {
   /**
    * @param {HTMLElement} box
    * @param {object} listener
-   * @param {() => void} listener.released is called when the user no longer holds the scroll bar
+   * @param {(dragged: boolean) => void} listener.released is called when the user no longer holds the scroll bar
    * @param {() => void} [listener.scrolled] is called after the user has scrolled
    * @param {() => void} [listener.resized] is called after the layout has changed, and calls follow
    * @param {() => boolean} [listener.hasEnd] does the box contain the end of the content?
@@ -70,11 +70,12 @@ export class Scroll {
         if (!this.held || buttons !== 0) return;
         this.check();
         this.held = false;
-        if (Math.abs(clientY - this.#pressedAt) < minDrag && !hasEnd()) {
+        const dragged = Math.abs(clientY - this.#pressedAt) >= minDrag;
+        if (!dragged && !hasEnd()) {
           this.following = false;
           scrolled();
         }
-        released();
+        released(dragged);
       });
     }
   }

@@ -23,3 +23,14 @@ test("an old message under our anonymous name is not ours", () => {
   assert.doesNotMatch(classes("Anonymous1"), /mine/);
   assert.match(classes("alice"), /mine/);
 });
+
+test("a message of ours removes the mark of new messages only if they were read", () => {
+  const chat = new Chat();
+  chat.setSeen(false, true);
+  chat.receive({ id: 1, from: "bob", text: "unread" });
+  chat.addOwn("", "sent again");
+  assert.equal(chat.room.firstNew?.text, "unread");
+  chat.setSeen(true);
+  chat.addOwn("", "an answer");
+  assert.equal(chat.room.firstNew, null);
+});
