@@ -26,7 +26,7 @@ func TailOf(fd uintptr) *Tail {
 }
 
 // Wait returns when the tail is sent, or ctx ends. If the peer takes nothing for timeout, Wait
-// gives up, and [Tail.Close] resets the connection. What it takes counts only while it is welcome.
+// gives up, and [Tail.Close] resets the connection. Only a welcome peer gets more time by reading.
 func (t *Tail) Wait(ctx context.Context, timeout time.Duration, welcome func() bool) {
 	left, since := notSent(t.fd), time.Now()
 	// The pause grows slowly, because the tail keeps its place until the next look.
