@@ -22,6 +22,9 @@ const growth = 1.25;
 /** Notifications in one round, for the newest private conversations. Strangers can start any number of them. */
 const maxPerRound = 3;
 
+/** On Linux, Chromium crashes with all its tabs if a notification has one of these, such as U+FFFF. */
+const noncharacters = /\p{Noncharacter_Code_Point}/gu;
+
 export class Notifier {
   #button = byId("notify");
   #chat;
@@ -95,7 +98,7 @@ export class Notifier {
    * @param {Message} m
    */
   #show(c, m) {
-    const body = ordered(m.text.slice(0, 200)).toWellFormed();
+    const body = ordered(m.text.slice(0, 200)).toWellFormed().replace(noncharacters, "\ufffd");
     const options = { body, tag: `parley ${this.#chat.me.name} ${c.name}`, renotify: true };
     try {
       const shown = new Notification(m.from, options);

@@ -52,6 +52,11 @@ test("a mention takes no notification away from private messages", async () => {
   mock.timers.tick(60_000);
   assert.equal(body.trim(), "evil");
 
+  // A noncharacter would end Chromium on Linux, with all its tabs.
+  chat.onunread({ name: "eve", unread: 1 }, { from: "eve", text: "a\uffff\ufdd0\u{1fffe}b" });
+  mock.timers.tick(60_000);
+  assert.equal(body, "a\ufffd\ufffd\ufffdb");
+
   // A pause keeps no message in memory that the next round will not show.
   const flood = Array.from({ length: 5 }, (_, i) => {
     const m = { from: `eve${i}`, text: "psst" };
