@@ -7,5 +7,6 @@ import "bytes"
 // check, a web page could make a visitor's browser post messages.
 func EndsAsHTTP(end []byte) bool {
 	end = trimEnd(end)
-	return bytes.HasSuffix(end, []byte(" HTTP/1.1")) || bytes.HasSuffix(end, []byte(" HTTP/1.0"))
+	return bytes.HasSuffix(end, []byte(" HTTP/1.1")) || bytes.HasSuffix(end, []byte(" HTTP/1.0")) ||
+		bytes.HasSuffix(end, []byte(" HTTP/2.0")) // a proxy that ends TLS may offer it to a browser
 }
