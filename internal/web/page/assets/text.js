@@ -53,7 +53,9 @@ const scripts =
     .join("");
 /** These are too many to be ordinary, because the browser looks for a font for each new character. */
 const rareHan = String.raw`\u3400-\u4dbf\u{20000}-\u{3ffff}`;
-const letter = String.raw`(?![\p{M}\p{Emoji_Modifier}${rareHan}])[${scripts}\p{Extended_Pictographic}]`;
+/** This sign can take a line for itself. A log full of them would exceed the browser's greatest height. */
+const widest = String.raw`\ufdfd`;
+const letter = String.raw`(?![\p{M}\p{Emoji_Modifier}${rareHan}${widest}])[${scripts}\p{Extended_Pictographic}]`;
 const mark = String.raw`[\u0300-\u036f\u200c\u200d]|(?=\p{M})[${scripts}]`;
 const emoji = String.raw`(?:\p{Emoji_Modifier_Base}\p{Emoji_Modifier}|\p{Emoji}\ufe0f)[\u200d\u20e3]?`;
 /** Matches ordinary text, or captures one unusual character. Those can take a thousand times as long to lay out. */

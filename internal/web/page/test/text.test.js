@@ -144,6 +144,7 @@ test("a text is folded after 20 unusual characters", () => {
     ["\u1a5e\u1954", 20], // rare scripts
     ["\u13a0 ", 40],
     ["\u3400", 20],
+    ["\ufdfd", 20], // as wide as a line
     ["\u0685\u1dde\ufe03", 31], // variation selectors
     ["a\ufe0f", 41],
     ["\u{1f3fb}", 40], // skin tones without a person
