@@ -128,20 +128,24 @@ func help(t *conform.ServerT) {
 	if !t.Course() && t.Step() == conform.ExtraStep && line != standard && !strings.HasPrefix(line, standard+" ") {
 		t.Fail(conform.WrongLine, conform.Quote(standard+"\n"), "alice got %s", conform.Quote(line+"\n"))
 	}
-	known := []string{"msg", "help"}
 	for _, c := range []struct {
-		from int
-		name string
-	}{{loginFrom, "login"}, {listFrom, "users"}, {privateFrom, "privmsg"}} {
-		if t.Step() >= c.from {
-			known = append(known, c.name)
+		from    int
+		command string
+	}{{0, "msg hi"}, {0, "help"}, {loginFrom, "login " + alice.Name}, {listFrom, "users"}, {privateFrom, privmsg(alice.Name, "hi")}} {
+		name, _, _ := strings.Cut(c.command, " ")
+		if t.Step() < c.from || slices.Contains(strings.Fields(line)[1:], name) || c.from > 0 && lacks(t, alice, c.command) {
+			continue
 		}
+		t.Fail(conform.WrongLine, conform.Quote(name)+" in the list of commands", "alice got %s", conform.Quote(line+"\n"))
 	}
-	for _, name := range known {
-		if !slices.Contains(strings.Fields(line)[1:], name) {
-			t.Fail(conform.WrongLine, conform.Quote(name)+" in the list of commands", "alice got %s", conform.Quote(line+"\n"))
-		}
-	}
+}
+
+// lacks reports whether an unfinished server does not have a command yet. That costs the points of
+// the command, not those of the list.
+func lacks(t *conform.ServerT, p *conform.Peer, command string) bool {
+	p.Send(command)
+	line, _ := p.Line(t.Timeout())
+	return strings.HasPrefix(line, "cmderr")
 }
 
 func noArgumentTaken(t *conform.ServerT) {

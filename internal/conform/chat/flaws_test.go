@@ -208,3 +208,13 @@ func TestChangingAnswerToTheFence(t *testing.T) {
 		})
 	}
 }
+
+// The list of an unfinished server is right if it has all commands that the server has.
+func TestHelpListsWhatIsThere(t *testing.T) {
+	for flaw, want := range map[string]conform.Status{"short-help": conform.Failed, "short-help-of-few-commands": conform.Passed} {
+		results := run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: []string{"help"}}).Results
+		if r := results[len(results)-1]; r.Check.ID != "help" || r.Status != want {
+			t.Errorf("%s: %s %s: %s", flaw, r.Check.ID, r.Status, r.Message)
+		}
+	}
+}

@@ -192,6 +192,10 @@ func (w *wrong) answer(g *guest, line string) string {
 		g.helps++
 		first := g.helps % len(names)
 		return "supported " + strings.Join(slices.Concat(names[first:], names[:first]), " ")
+	case command == "help" && strings.HasPrefix(w.flaw, "short-help"):
+		return "supported msg help"
+	case w.flaw == "short-help-of-few-commands" && command != "msg":
+		return "cmderr command not supported"
 	case command == "help":
 		return "supported login msg privmsg users help joke"
 	case command == "joke" && w.flaw != "bare":
