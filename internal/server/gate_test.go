@@ -60,7 +60,10 @@ func TestMemoryLimitsConnections(t *testing.T) {
 
 // Rules: X-13
 func TestTokenNeedsTLS(t *testing.T) {
-	s := &Server{loop: new(loop.Loop), gate: newGate(0, Admission{})}
+	s := &Server{loop: new(loop.Loop)}
+	if err := s.openGate(Options{}); err != nil {
+		t.Fatal(err)
+	}
 	s.sessions.Tokens = []string{"open-sesame-0123"}
 	plain, secure := s.chat("chat", "", ""), s.chat("tls", "", "")
 	secure.secure = new(tls.Config)
