@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -23,7 +22,7 @@ type ClientT struct {
 	rig *rig.Rig // nil until the program is started
 
 	connected bool   // the program has connected since its last start
-	promptEnd string // the last bytes of its screen before the first key, such as ": "
+	firstMenu string // its screen before the first key
 }
 
 // StartTime is how long a program may take until it shows something or connects.
@@ -92,23 +91,6 @@ func (t *ClientT) abandon(why string) {
 	t.Skip("%s", why)
 }
 
-// Offers reports whether the program's menu has an action.
-func (t *ClientT) Offers(action string, args ...string) bool {
-	_, ok := t.rig.Keys(action, args...)
-	return ok
-}
-
-// Key returns the first line that the menu requires for an action.
-func (t *ClientT) Key(action string, args ...string) string {
-	keys, _ := t.rig.Keys(action, args...)
-	key, _, _ := strings.Cut(keys, "\n")
-	return key
-}
-
-// Choose types what the menu requires for an action, line by line. If the menu does not
-// have the action, it skips the check.
-func (t *ClientT) Choose(action string, args ...string) { t.ChooseWhile(func() {}, action, args...) }
-
 // Manages runs a part of a check that another check judges. It reports false if the program
 // fails that part.
 func (t *ClientT) Manages(part func()) (ok bool) {
@@ -123,90 +105,11 @@ func (t *ClientT) Manages(part func()) (ok bool) {
 	return true
 }
 
-// ChooseWhile is [ClientT.Choose], and calls meanwhile before it types the last line.
-func (t *ClientT) ChooseWhile(meanwhile func(), action string, args ...string) {
-	keys, ok := t.rig.Keys(action, args...)
-	if !ok {
-		t.Skip("the program's menu has no %q", action)
-	}
-	if t.ByHand() {
-		meanwhile()
-		t.enter(keys) // one request to a person, without a line end
-		return
-	}
-	t.awaitMenu()
-	if screen := t.Screen(); t.rig.Last == "" {
-		t.promptEnd = screen[max(0, len(screen)-2):]
-	}
-	lines := slices.Collect(strings.Lines(keys))
-	for _, line := range lines[:len(lines)-1] {
-		t.enter(line)
-		t.awaitQuestion()
-	}
-	meanwhile()
-	t.enter(lines[len(lines)-1])
-}
-
-const (
-	// reaction is how long to wait for the program to show something before the next line
-	// is typed.
-	reaction = 500 * time.Millisecond
-	// pause is how long the program must then show nothing: it waits for input.
-	pause = 25 * time.Millisecond
-	// hesitation is how long to wait for a prompt. The program may sleep before it, or may not
-	// show it again.
-	hesitation = 1500 * time.Millisecond
-)
-
-// awaitMenu waits until the program can take the first line of an action. If its prompt is an
-// unfinished line, a finished one means that it is busy. It may pause, or wait for the answer to a
-// query. Node's readline drops what is typed meanwhile.
-func (t *ClientT) awaitMenu() {
-	if !t.Await(StartTime, func() bool { return t.Screen() != "" }) {
-		t.failIfEnded("to show its menu", 0)
-		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
-	}
-	t.Await(reaction, t.rig.Reacted)
-	t.awaitPrompt(pause, func() bool { return !isUnfinished(t.promptEnd) || isUnfinished(t.Screen()) })
-}
-
-// awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
-// stays false for long.
-func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
-	if t.awaitQuiet(quiet); !prompts() {
-		t.Await(hesitation, prompts)
-		t.awaitQuiet(quiet)
-	}
-}
-
-func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(text, "\n") }
-
-// awaitQuestion waits until the program has reacted to a line and seems to wait for the next one.
-// A program that reopens its input for each question would lose anything typed earlier. It answers
-// no query, because that may be the command which the check wants to judge.
-func (t *ClientT) awaitQuestion() {
-	t.await(reaction, t.rig.Reacted)
-	t.awaitQuiet(pause)
-}
-
-func (t *ClientT) enter(keys string) {
-	t.acted(Quote(keys) + " was typed")
-	t.log.Add("program", record.Typed, keys)
-	err := t.rig.Type(keys)
-	t.stopIfInterrupted()
-	switch {
-	case err != nil && t.ByHand():
-		t.abandon("nobody did it: " + err.Error())
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		t.Fail(Timeout, "to read what is typed", "it does not read its input")
-	case err != nil:
-		t.failIfEnded("to accept typed input", grace)
-		t.Fail(BrokeOff, "to accept typed input", "%v", err)
-	}
-}
-
 // Screen returns everything that the program has shown, without control characters.
 func (t *ClientT) Screen() string { return t.rig.Text() }
+
+// FirstMenu returns what the program had shown before the first key.
+func (t *ClientT) FirstMenu() string { return t.firstMenu }
 
 // RawScreen returns everything that the program has shown, including colours.
 func (t *ClientT) RawScreen() string { return t.rig.Raw() }
@@ -277,7 +180,8 @@ func (t *ClientT) Settled(from int) string {
 		within = max(within, StartTime)
 	}
 	t.Await(within, func() bool { return len(t.Screen()) > from })
-	t.awaitPrompt(Silence, func() bool { return strings.HasSuffix(t.Screen(), t.promptEnd) })
+	end := t.firstMenu[max(0, len(t.firstMenu)-2):] // such as ": "
+	t.awaitPrompt(Silence, func() bool { return strings.HasSuffix(t.Screen(), end) })
 	return t.Screen()[from:]
 }
 

@@ -35,13 +35,45 @@ const ask = async command => {
 	}
 })();`
 
+// racing shows answers as they come, in its own words. Only every second refusal is faster than its menu.
+const racing = `
+const [host, port] = process.argv.slice(1);
+const readline = require('readline/promises');
+const keys = readline.createInterface({input: process.stdin, output: process.stdout, terminal: false});
+const words = line => /in use/.test(line) ? 'Taken' : /format/.test(line) ? 'Bad name' : /err/.test(line) ? 'Error' : 'Fine';
+let socket, shown = () => {}, logins = 0;
+(async () => {
+	for (;;) {
+		const choice = await keys.question('Menu\n> ');
+		if (choice == '1') {
+			socket = require('net').connect(port, host).on('error', () => {});
+			readline.createInterface({input: socket}).on('line', line => setTimeout(() => shown(console.log(words(line))), 40));
+			socket.write('sync\n');
+		} else if (choice == '2') {
+			socket?.destroy();
+		} else if (choice == '3') {
+			socket.write('login ' + await keys.question('Name: ') + '\n');
+			if (logins++ % 2) await new Promise(resolve => shown = resolve);
+		}
+	}
+})();`
+
 // The checker types only when the menu is back.
-func TestBusyBeforeTheMenu(t *testing.T) {
+func TestBusyBeforeTheMenu(t *testing.T) { nodePasses(t, busy, "client-cmderr") }
+
+// The menu may come before an answer, and on the same line.
+func TestAnswerRacesTheMenu(t *testing.T) {
+	nodePasses(t, racing, "client-modeok", "client-login-refused")
+}
+
+func nodePasses(t *testing.T, script string, checks ...string) {
+	t.Helper()
 	if _, err := exec.LookPath("node"); err != nil {
 		t.Skip("NOT RUN: the client needs the program node (Debian: nodejs)")
 	}
-	program := started(t, "node", "-e", busy, "{host}", "{port}")
-	for _, r := range run(t, conform.Options{Programs: program, Only: []string{"client-cmderr"}}).Results {
+	t.Parallel()
+	program := started(t, "node", "-e", script, "{host}", "{port}")
+	for _, r := range run(t, conform.Options{Programs: program, Only: checks}).Results {
 		if r.Status == conform.Failed || r.Status == conform.Skipped {
 			t.Error(describe(r))
 		}

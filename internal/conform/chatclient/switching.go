@@ -285,6 +285,7 @@ func answerToSync(t *conform.ClientT, answer string) (shown string) {
 	asksForSync(t, p)
 	p.Send(answer)
 	t.Returns(from, prompt)
+	whenSettled(t) // a thread that reads may be slower than the menu
 	return t.Screen()[from:]
 }
 

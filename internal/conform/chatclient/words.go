@@ -75,9 +75,8 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction) {
 	first, last := refused[0], refused[len(refused)-1]
 	usual := menu + right.all // the menu may show the state, which only a success changes
-	// Other checks look for these words, and have other names.
-	nameless := strings.NewReplacer(user(t), "\n").Replace
-	words := cmp.Or(own(nameless(first.after), usual), own(nameless(first.all), usual))
+	bare := without(user(t), t.FirstMenu(), menu)
+	words := cmp.Or(own(bare(first.after), usual), own(bare(first.all), usual))
 	if words == "" || own(first.after, menu) == "" { // its question and its menu may share a line
 		t.Fail(conform.NotShown, "to show the reason", "it showed only its menu")
 	}
@@ -90,6 +89,22 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 		t.Fail(conform.NotShown, "to show the reason", "it showed %s, whatever the reason was", conform.Quote(words))
 	}
 	t.Remark("it shows reasons in its own words, such as %s", conform.Quote(words))
+}
+
+// without returns a function that removes from a refusal what other checks may not see with it. They
+// have other names, and a thread that reads may print into any line of the menu.
+func without(name string, menus ...string) func(shown string) string {
+	const most = 50 // lines of a menu
+	pairs := []string{name, "\n"}
+	for _, menu := range menus {
+		lines := strings.Split(menu, "\n")
+		for _, line := range lines[max(0, len(lines)-most):] {
+			if line = strings.TrimSpace(line); line != "" {
+				pairs = append(pairs, line, "\n")
+			}
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace
 }
 
 func reasonOf(refusal string) string {

@@ -1,0 +1,112 @@
+package conform
+
+// How a check types into the menu of a client program.
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"parley/internal/conform/record"
+)
+
+// Offers reports whether the program's menu has an action.
+func (t *ClientT) Offers(action string, args ...string) bool {
+	_, ok := t.rig.Keys(action, args...)
+	return ok
+}
+
+// Key returns the first line that the menu requires for an action.
+func (t *ClientT) Key(action string, args ...string) string {
+	keys, _ := t.rig.Keys(action, args...)
+	key, _, _ := strings.Cut(keys, "\n")
+	return key
+}
+
+// Choose types what the menu requires for an action, line by line. If the menu does not
+// have the action, it skips the check.
+func (t *ClientT) Choose(action string, args ...string) { t.ChooseWhile(func() {}, action, args...) }
+
+// ChooseWhile is [ClientT.Choose], and calls meanwhile before it types the last line.
+func (t *ClientT) ChooseWhile(meanwhile func(), action string, args ...string) {
+	keys, ok := t.rig.Keys(action, args...)
+	if !ok {
+		t.Skip("the program's menu has no %q", action)
+	}
+	if t.ByHand() {
+		meanwhile()
+		t.enter(keys) // one request to a person, without a line end
+		return
+	}
+	t.awaitMenu()
+	if t.rig.Last == "" {
+		t.firstMenu = t.Screen()
+	}
+	lines := slices.Collect(strings.Lines(keys))
+	for _, line := range lines[:len(lines)-1] {
+		t.enter(line)
+		t.awaitQuestion()
+	}
+	meanwhile()
+	t.enter(lines[len(lines)-1])
+}
+
+const (
+	// reaction is how long to wait for the program to show something before the next line
+	// is typed.
+	reaction = 500 * time.Millisecond
+	// pause is how long the program must then show nothing: it waits for input.
+	pause = 25 * time.Millisecond
+	// hesitation is how long to wait for a prompt. The program may sleep before it, or may not
+	// show it again.
+	hesitation = 1500 * time.Millisecond
+)
+
+// awaitMenu waits until the program can take the first line of an action. If its prompt is an
+// unfinished line, a finished one means that it is busy. It may pause, or wait for the answer to a
+// query. Node's readline drops what is typed meanwhile.
+func (t *ClientT) awaitMenu() {
+	if !t.Await(StartTime, func() bool { return t.Screen() != "" }) {
+		t.failIfEnded("to show its menu", 0)
+		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
+	}
+	t.Await(reaction, t.rig.Reacted)
+	t.awaitPrompt(pause, func() bool { return !isUnfinished(t.firstMenu) || isUnfinished(t.Screen()) })
+}
+
+// awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
+// stays false for long.
+func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
+	if t.awaitQuiet(quiet); !prompts() {
+		t.Await(hesitation, prompts)
+		t.awaitQuiet(quiet)
+	}
+}
+
+func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(text, "\n") }
+
+// awaitQuestion waits until the program has reacted to a line and seems to wait for the next one.
+// A program that reopens its input for each question would lose anything typed earlier. It answers
+// no query, because that may be the command which the check wants to judge.
+func (t *ClientT) awaitQuestion() {
+	t.await(reaction, t.rig.Reacted)
+	t.awaitQuiet(pause)
+}
+
+func (t *ClientT) enter(keys string) {
+	t.acted(Quote(keys) + " was typed")
+	t.log.Add("program", record.Typed, keys)
+	err := t.rig.Type(keys)
+	t.stopIfInterrupted()
+	switch {
+	case err != nil && t.ByHand():
+		t.abandon("nobody did it: " + err.Error())
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		t.Fail(Timeout, "to read what is typed", "it does not read its input")
+	case err != nil:
+		t.failIfEnded("to accept typed input", grace)
+		t.Fail(BrokeOff, "to accept typed input", "%v", err)
+	}
+}
