@@ -166,7 +166,7 @@ func TestUsedInputIsFree(t *testing.T) {
 func TestEndsAsHTTP(t *testing.T) {
 	for end, want := range map[string]bool{
 		"GET / HTTP/1.1": true, "x HTTP/1.0": true, "GET / HTTP/1.1 \x01\x00": true, " HTTP/1.1": true,
-		"HTTP/1.1": false, "GET / HTTP/1.1x": false, "GET / HTTP/2": false, "": false, "PRI * HTTP/2.0": true,
+		"HTTP/1.1": false, "GET / HTTP/1.1x": false, "GET / HTTP/2": false, "": false,
 	} {
 		if got := proto.EndsAsHTTP([]byte(end)); got != want {
 			t.Errorf("%q: %v, want %v", end, got, want)

@@ -214,7 +214,7 @@ var refusedOpenings = map[proto.Opening]Reason{proto.TLSHello: TLSHello, proto.T
 
 // Handle handles the next line, or the error that stands for it.
 func (s *Session) Handle(now time.Time, line []byte, err error) bool {
-	if err != nil || s.handled < 2 || s.locked {
+	if err != nil || s.handled < 3 || s.locked {
 		if handled, ok := s.first(now, line, err); ok {
 			return handled
 		}
@@ -222,7 +222,7 @@ func (s *Session) Handle(now time.Time, line []byte, err error) bool {
 	return s.run(now, proto.ParseCommand(line))
 }
 
-// first handles lines that are too long, a first line that comes from a browser
+// first handles lines that are too long, first lines that come from a browser
 // (P-17), and lines before the token. ok is false for a command of a member.
 func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool) {
 	switch {
@@ -236,7 +236,7 @@ func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool
 		}
 		s.stats.TooLong.Add(1)
 		s.Reply(proto.CmdLineTooLong)
-	case s.handled == 0 && proto.EndsAsHTTP(proto.Trim(line)):
+	case s.handled == 0 && proto.EndsAsHTTP(proto.Trim(line)), s.handled == 2 && proto.EndsPreface(s.Head(), line):
 		s.stats.Lines[proto.Unsupported].Add(1)
 		s.Reply(proto.CmdUnsupported)
 		s.Drain(now, HTTP)

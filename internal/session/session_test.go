@@ -300,6 +300,16 @@ func TestBinaryRequests(t *testing.T) {
 	}
 }
 
+// Rules: P-17
+func TestPrefaceOfHTTP2(t *testing.T) {
+	const refused = "cmderr command not supported"
+	r := newRoom(t)
+	browser, person := r.join(), r.join()
+	browser.expect("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\nmsg planted\n", refused, refused, refused)
+	browser.ends(session.Lingering, session.HTTP)
+	person.expect("PRINT\n\nSM\nmsg hi\n", refused, refused, refused, "msgok 0")
+}
+
 // later postpones the replies to these kinds of requests.
 func (r *room) later(kinds ...session.Kind) {
 	r.instead = func(a session.Ask) (session.Reply, bool, bool) {

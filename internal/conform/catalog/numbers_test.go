@@ -15,7 +15,7 @@ import (
 var (
 	// noNumber matches digits that are not numbers of a rule: names of rules, servers,
 	// characters and versions, hexadecimal bytes, examples of lines, and earlier servers.
-	noNumber = regexp.MustCompile("\\([^)]*R2[01][^)]*\\)|\\b[PSX]-\\d+|\\bR2[01]\\b|`[^`]*`|U\\+\\w+|\\b0x\\w+|UTF-8|UTF-16|IPv6|RFC \\d+|\\bC[01]\\b")
+	noNumber = regexp.MustCompile("\\([^)]*R2[01][^)]*\\)|\\b[PSX]-\\d+|\\bR2[01]\\b|`[^`]*`|U\\+\\w+|\\b0x\\w+|UTF-8|UTF-16|IPv6|HTTP/2|RFC \\d+|\\bC[01]\\b")
 	number   = regexp.MustCompile(`\d[\d,.^−]*\d(?:th)?|\d`)
 	unit     = regexp.MustCompile(`^ (?:ms|s|MiB|KiB|bytes|hour|characters)\b`)
 )

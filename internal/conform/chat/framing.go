@@ -115,7 +115,7 @@ var framing = []*conform.Check{
 		ID: "browser-with-a-long-path", Rule: proto.P17, Also: []proto.Rule{proto.P8}, Phase: conform.Last, Step: answersFrom, Points: 1, Strict: true,
 		Access:     conform.WithoutToken,
 		Title:      "The server also ends a browser's connection if its first line is too long",
-		Hint:       "Store the last bytes of a first line that you skip. If it ends in HTTP/1.0, HTTP/1.1 or HTTP/2.0, close.",
+		Hint:       "Store the last bytes of a first line that you skip. If it ends in HTTP/1.0 or HTTP/1.1, close.",
 		Needs:      []string{"browser-refused", "line-too-long"},
 		TestServer: browserWithALongPath,
 	},

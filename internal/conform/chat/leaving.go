@@ -54,7 +54,7 @@ var leaving = []*conform.Check{
 	{
 		ID: "browser-refused", Rule: proto.P17, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
 		Title: "The server refuses requests from web browsers, over HTTP, TLS or TURN, and closes the connection",
-		Hint: "Look at a connection's first line. If it ends in HTTP/1.0, HTTP/1.1 or HTTP/2.0, answer with the error and close. " +
+		Hint: "Look at a connection's first line. If it ends in HTTP/1.0 or HTTP/1.1, answer with the error and close. " +
 			"Do the same if it begins with the bytes 0x16 0x03 or 0x00 0x03. " +
 			"Also refuse it if its second byte is a multiple of 4, and 0x00 0x01 follow.",
 		Needs:      []string{"unknown-command"},

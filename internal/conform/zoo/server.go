@@ -285,7 +285,7 @@ func (c *chat) isOfBrowser(line string) bool {
 
 func endsAsHTTP(line string) bool {
 	line = trim(line)
-	return strings.HasSuffix(line, " HTTP/1.0") || strings.HasSuffix(line, " HTTP/1.1") || strings.HasSuffix(line, " HTTP/2.0")
+	return strings.HasSuffix(line, " HTTP/1.0") || strings.HasSuffix(line, " HTTP/1.1")
 }
 
 // handle runs one command and answers it.
