@@ -65,7 +65,7 @@ func sync(t *conform.ClientT) {
 		t.Returns(from, "") // fails if it waits for the answer to a command that has not come
 	}
 	from, text := len(t.Screen()), t.Text("good morning")
-	if showsAtOnce(t, p, text) {
+	if showsAtOnce(t, p, from, text) {
 		t.Learn(inAsyncMode)
 		t.Remark("it stays in asynchronous mode, and shows messages as they come")
 		return
@@ -94,9 +94,9 @@ func sync(t *conform.ClientT) {
 }
 
 // showsAtOnce reports whether the program shows a message that it has not asked for.
-func showsAtOnce(t *conform.ClientT, p *conform.Peer, text string) bool {
+func showsAtOnce(t *conform.ClientT, p *conform.Peer, from int, text string) bool {
 	t.Note("Without “sync”, messages come at any time. An asynchronous client shows them at once.")
-	return p.TrySend("msg "+t.Name("bob")+" "+text+"\n") && showsBoth(t, len(t.Screen()), text, "")
+	return p.TrySend("msg "+t.Name("bob")+" "+text+"\n") && showsBoth(t, from, text, "")
 }
 
 // showsBoth reports whether the program shows a message, and the answer to a later command. If
