@@ -314,7 +314,7 @@ func (c *conn) hangUp() {
 func (c *conn) lastWords() *closing {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.said != nil && c.ending == Done {
+	if c.said != nil && (c.ending == Done || c.ending == Lost) {
 		return c.said
 	}
 	return &closing{code: codes[c.ending]}

@@ -13,12 +13,13 @@ const (
 	NotServed               // a slow reader, or one that was silent
 	Full                    // there was no room for it
 	Unwelcome               // kicked, banned, or without a token
+	Lost                    // it broke the rules, or seems to have vanished
 	Crowded                 // refused while too many others are closing: nobody waits for its close frame
 )
 
 var codes = map[Ending]int{
 	Done: normalClosure, Stopping: goingAway, NotServed: policyViolated, Full: tryAgainLater, Unwelcome: unwelcome,
-	Crowded: tryAgainLater,
+	Lost: policyViolated, Crowded: tryAgainLater,
 }
 
 // socket answers a request for /ws.
