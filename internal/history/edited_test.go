@@ -237,6 +237,26 @@ func TestFileFromTheFuture(t *testing.T) {
 	}
 }
 
+// While the server runs, times never fall. The operator must learn why they stand still.
+//
+// Rules: X-2
+func TestClockReturnsFromTheFuture(t *testing.T) {
+	var log bytes.Buffer
+	now := noon
+	h, err := history.Open(history.Options{Log: slog.New(slog.NewTextHandler(&log, nil)), Now: func() time.Time { return now }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close(t.Context())
+	for _, step := range []struct{ hours, warnings int }{{0, 0}, {-1, 0}, {-1, 1}, {0, 1}} {
+		now = now.Add(time.Duration(step.hours) * time.Hour)
+		h.Append([]byte("msg bob hi\n"), 1)
+		if got := strings.Count(log.String(), "level=WARN"); got != step.warnings {
+			t.Errorf("at %v: %s", now, &log)
+		}
+	}
+}
+
 // Messages from the future go when those said after them are too old, however many
 // there are.
 func TestFutureIsPruned(t *testing.T) {

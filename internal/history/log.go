@@ -86,6 +86,7 @@ type Log struct {
 	unkept   int64         // the newest ID that was not stored since the start
 	disk     Disk
 	erasures int64 // how many the file had when memory was last cleared for it
+	warned   bool  // of a clock that went back
 }
 
 // Disk is the state of the file.
@@ -210,7 +211,11 @@ func (l *Log) Append(wire []byte, n int) (first proto.Stamp, kept, waits bool) {
 		wire = bytes.Clone(wire) // its array may have refused messages, which count nowhere (P-74)
 	}
 	b := &batch{first: l.given + 1, n: n, wire: wire}
-	b.at, b.time = l.clock.tell(l.now())
+	now := l.now()
+	if b.at, b.time = l.clock.tell(now); b.at-now.UnixMilli() > MaxAhead.Milliseconds() && !l.warned {
+		l.warned = true
+		l.log.Warn("the clock went back: the time of messages stands still, so they do not expire; restart the server", "time_of_messages", b.time)
+	}
 	l.given = b.last()
 	if l.file != nil {
 		l.enqueue(b)
