@@ -243,7 +243,7 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 // isForeign reports whether a client's first line, or its beginning, is another protocol (P-17).
 func isForeign(line []byte) bool {
 	opening := proto.OpeningOf(line)
-	return opening == proto.TLSHello || opening == proto.TURNRequest || proto.EndsAsHTTP(line)
+	return opening == proto.TLSHello || opening == proto.TURNRequest || proto.EndsAsHTTP(line) || string(line) == "PRI * HTTP/2.0"
 }
 
 // refusesEarly reports whether a line of the server answers a long line before its end (P-8).

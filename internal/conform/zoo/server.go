@@ -239,9 +239,13 @@ func (c *chat) remove(m *member) {
 // converse answers line after line until the stream ends.
 func (c *chat) converse(m *member) error {
 	next := linesOf(m.conn, c.flaws)
+	var opening []string // the first three lines
 	for first := true; ; first = false {
 		m.out.awaitRoom()
 		line, err := next()
+		if len(opening) < 3 {
+			opening = append(opening, line)
+		}
 		answer := ""
 		switch {
 		case errors.Is(err, errTooLong):
@@ -250,7 +254,7 @@ func (c *chat) converse(m *member) error {
 			return err
 		case c.diesAt(m, line, first):
 			m.lost = true
-		case first && c.isOfBrowser(line), c.has("sees-tls-in-any-line") && strings.HasPrefix(line, handshake):
+		case first && c.isOfBrowser(line), isPreface(opening), c.has("sees-tls-in-any-line") && strings.HasPrefix(line, handshake):
 			c.handle(m, func() string { return unsupported })
 			return io.EOF
 		default:
@@ -281,6 +285,11 @@ func (c *chat) diesAt(m *member, line string, first bool) bool {
 // HTTP, TLS or TURN (P-17).
 func (c *chat) isOfBrowser(line string) bool {
 	return refusesOpening(c.flaws, []byte(line)) || endsAsHTTP(line)
+}
+
+// isPreface reports whether a connection's first lines begin HTTP/2 (P-17).
+func isPreface(lines []string) bool {
+	return len(lines) == 3 && strings.HasPrefix(lines[0], "PRI ") && trim(lines[2]) == "SM"
 }
 
 func endsAsHTTP(line string) bool {
