@@ -60,9 +60,9 @@ func (s *Server) objection(svc *service, ip netip.Addr, secure bool, at place) (
 	return why, false
 }
 
-// welcomes reports whether neither a ban nor the lists exclude ip. Any goroutine may call it.
-func (s *Server) welcomes(ip netip.Addr) bool {
-	return s.gate.allows(ip) && s.bans.Load().Line(time.Now(), "", ip) == ""
+// welcomes reports whether neither a ban nor the lists of g exclude ip. Any goroutine may call it.
+func (s *Server) welcomes(g *gate, ip netip.Addr) bool {
+	return g.allows(ip) && s.bans.Load().Line(time.Now(), "", ip) == ""
 }
 
 // adds reports whether svc is the warm-up service.

@@ -34,6 +34,7 @@ func (s *Server) ban(ctx context.Context, r control.Request) (reply control.Repl
 	s.loop.Do(func() {
 		if reply = s.expel(r, session.Banned, ban.Line()); reply.Error == "" {
 			s.bans.Store(&index)
+			s.hurry(ban)
 		}
 	})
 	if reply.Error != "" {
@@ -44,6 +45,16 @@ func (s *Server) ban(ctx context.Context, r control.Request) (reply control.Repl
 		reply.Warning = "this ban ends with a restart; to store bans, start the server with --bans FILE"
 	}
 	return reply
+}
+
+// hurry bounds the sessions of a banned address that were ending already. A slow reader could drag
+// that out for an hour (P-75).
+func (s *Server) hurry(ban access.Ban) {
+	for p := range s.peers {
+		if p.State() == session.Draining && ban.Target.Matches("", p.about().remote.Addr()) {
+			p.Expel(session.Banned, "")
+		}
+	}
 }
 
 func (s *Server) unban(ctx context.Context, t access.Target) control.Reply {

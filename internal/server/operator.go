@@ -87,15 +87,12 @@ func (s *Server) why(t access.Target) control.Reply {
 
 // expel ends the sessions of a request's target with a last line (P-75).
 func (s *Server) expel(r control.Request, reason session.Reason, line string) control.Reply {
-	other := func(p peer) bool { return !r.Target.Matches(p.Name(), p.about().remote.Addr()) }
-	hit := slices.DeleteFunc(s.present(), other)
+	hit := slices.DeleteFunc(s.present(), func(p peer) bool { return !r.Target.Matches(p.Name(), p.about().remote.Addr()) })
 	if len(hit) > few && !r.Yes {
 		return failure("%s has %d connections, which may be different people; add --yes to end them all", r.Target, len(hit))
 	}
-	for p := range s.peers { // also those that are ending, which a slow reader can drag out
-		if !other(p) {
-			p.Expel(reason, line)
-		}
+	for _, p := range hit {
+		p.Expel(reason, line)
 	}
 	return control.Reply{Sessions: describeAll(hit)}
 }

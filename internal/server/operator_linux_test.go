@@ -46,11 +46,14 @@ func TestBansThatBlock(t *testing.T) {
 // Rules: P-75
 func TestBanEndsATrickle(t *testing.T) {
 	const size = 16_000
-	for name, messages := range map[string]int{"in the kernel": 6, "in the outbox": 60} {
+	for name, messages := range map[string]int{"in the kernel": 6, "in the outbox": 60, "not polled": 60} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			opts := options()
 			opts.SpamRate, opts.WriteTimeout, opts.PeerTimeout = 0, 2*time.Second, 2*time.Second
+			if name == "not polled" { // like TLS and WebSocket
+				opts.Proxies.TCP.Set("192.0.2.1")
+			}
 			srv, addrs := start(t, opts)
 			other := join(t, addrs["chat"])
 			for range messages {

@@ -310,7 +310,7 @@ func (s *Server) listenFor(ctx context.Context, svc *service, silence time.Durat
 		return listenError(svc.option, svc.address, err)
 	}
 	if !svc.polled() {
-		svc.opts.WriteTimeout = 0 // [wire.Patient] measures it
+		svc.opts.Patient = true
 	}
 	s.services = append(s.services, svc)
 	if at := svc.listener.Addr().(*net.TCPAddr); svc.private && !at.IP.IsLoopback() {

@@ -184,7 +184,7 @@ func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 	}
 	at := g.overstay(ip)
 	follow := func() {
-		tail.Wait(s.accepting, s.peerTimeout, func() bool { return s.welcomes(ip) })
+		tail.Wait(s.accepting, s.peerTimeout, func() bool { return s.welcomes(g, ip) })
 		tail.Close()
 		at.leave()
 	}

@@ -309,7 +309,7 @@ func (l *Life) due() (at time.Time, r Reason) {
 	case l.state == Open && l.limits.IdleTimeout > 0:
 		at, r = l.since.Add(l.limits.IdleTimeout), Idle
 	}
-	if !l.wrote.IsZero() && l.limits.WriteTimeout > 0 {
+	if !l.wrote.IsZero() && l.limits.WriteTimeout > 0 && (l.expelled || !l.limits.Patient) {
 		if w := l.wrote.Add(l.limits.WriteTimeout); at.IsZero() || w.Before(at) {
 			at, r = w, SlowReader
 		}

@@ -10,12 +10,15 @@ import (
 type Limits struct {
 	MaxLine      int           // maximum length of a line, in bytes before its LF (P-8)
 	IdleTimeout  time.Duration // since the peer's last byte (P-70); 0 if the driver measures it
-	WriteTimeout time.Duration // since the peer last took a byte (P-71c); 0 if the driver measures it
+	WriteTimeout time.Duration // since the peer last took a byte (P-71c); 0 is none
 	OutboxLimit  int           // unsent bytes of messages from others (P-71b)
 	Memory       *Memory       // shared by all sessions (P-74); nil is no limit
 	// Transport is the most memory, in bytes, that the connection below uses for a peer whose
 	// lines wait.
 	Transport int
+	// Patient says that the driver measures WriteTimeout. The session then does so only for an
+	// expelled peer, who has it once for all output (P-75).
+	Patient bool
 
 	scratch
 }
