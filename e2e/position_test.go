@@ -385,15 +385,22 @@ func TestMissedInAnotherArea(t *testing.T) {
 	}
 }
 
-// TestDiscardWhileReading discards the first visible message. The next one stays where it is.
+// TestDiscardWhileReading removes the first visible message with each of its buttons. The next one stays where it is.
 func TestDiscardWhileReading(t *testing.T) {
-	tb := serve(t).open(1280, 400)
+	for _, button := range []string{"first-of-type", "last-of-type"} {
+		t.Run(button, func(t *testing.T) { removeFirstVisible(t, button) })
+	}
+}
+
+func removeFirstVisible(t *testing.T, button string) {
+	tb := serve(t, "--spam-block", "1s").open(1280, 400)
 	tb.flood(30)
 	tb.wait(`document.querySelectorAll(".refused").length === 20`)
 	tb.run(`window.first = document.querySelectorAll(".refused")[2]; window.next = first.nextSibling; first.scrollIntoView()`)
 	tb.wait(`!document.querySelector("#latest").hidden`)
 	was := get[float64](tb, `next.getBoundingClientRect().top`)
-	tb.run(`first.querySelector("button:last-child").click()`)
+	tb.wait(`!first.querySelector("button").disabled`)
+	tb.run(`first.querySelector("button:` + button + `").click()`)
 	tb.wait(`!first.isConnected`)
 	if moved := get[float64](tb, `next.getBoundingClientRect().top`) - was; math.Abs(moved) > 2 {
 		t.Errorf("the next message moved by %.0f pixels", moved)

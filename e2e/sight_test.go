@@ -68,7 +68,7 @@ func TestDragToTheEndWithoutConnection(t *testing.T) {
 	}
 }
 
-// TestPressWhileCatchingUp rests the mouse on the scroll bar while the missed messages arrive.
+// TestPressWhileCatchingUp returns to the page, and rests on the scroll bar while the missed messages arrive.
 func TestPressWhileCatchingUp(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	c, n := s.dial(), s.proxy()
@@ -78,8 +78,9 @@ func TestPressWhileCatchingUp(t *testing.T) {
 	n.block(true)
 	n.disconnect()
 	tb.wait(`document.body.dataset.state !== "anonymous"`)
+	tb.run(window + `put("away")`)
 	c.lines(60, 160)
-	tb.run(`document.querySelector("#log").dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 }))`)
+	tb.run(`put("in front"); document.querySelector("#log").dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 }))`)
 	n.block(false)
 	tb.wait(`document.title === "(100) parley"`)
 	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)

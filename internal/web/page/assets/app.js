@@ -44,8 +44,9 @@ const people = new PeopleView(chat, (name) => {
 });
 const compose = new ComposeView(chat, {
   send(draft) {
-    log.toEnd(); // first, so that the message finds nothing unread
     session.send(chat.conversation(chat.current), draft);
+    chat.unmark();
+    log.toEnd();
   },
   resized: () => log.checkHeight(),
 });

@@ -172,6 +172,11 @@ export class Chat {
     if (c.unread === 0) c.firstNew = null;
   }
 
+  /** The user has written in the current conversation: nothing before that is new. */
+  unmark() {
+    this.conversation(this.current).firstNew = null;
+  }
+
   /**
    * Notes what the user sees of the current conversation.
    * @param {boolean} seen
@@ -347,7 +352,6 @@ export class Chat {
   addOwn(name, text) {
     const c = this.conversation(name);
     const m = this.#make(c, this.me.name, clean(text), { mine: true, state: "waiting" });
-    if (c.unread === 0) c.firstNew = null;
     c.insert(m);
     this.#limit(c);
     this.onchange();

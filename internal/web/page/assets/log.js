@@ -48,7 +48,10 @@ export class LogView {
   #latest = byId("latest");
   #empty = byId("empty");
   #scroll = new Scroll(this.#box, {
-    released: (dragged) => this.#released(dragged),
+    released: (dragged) => {
+      if (dragged) this.#updateSeen();
+      this.#chat.onchange();
+    },
     scrolled: () => this.#scrolled(),
     resized: () => this.#resized(),
     hasEnd: () => !this.#newest || this.#drawn.has(this.#newest),
@@ -192,7 +195,7 @@ export class LogView {
       this.#scroll.following = true;
       this.#position = this.#firstNew = null;
     }
-    if (this.#scroll.held && !switched) return this.#wait();
+    if (this.#scroll.held && !switched) return this.#wait(c);
     if (this.#position && this.#scroll.atEnd && this.#isNewestNext(c)) {
       this.#scroll.following = true;
       this.#position = null;
@@ -238,19 +241,14 @@ export class LogView {
     return before !== undefined && before !== messages.at(-1) && this.#drawn.has(before);
   }
 
-  /** Only counts new messages, while the user holds the scroll bar. */
-  #wait() {
+  /**
+   * Only counts new messages, while the user holds the scroll bar.
+   * @param {Conversation} c
+   */
+  #wait(c) {
+    this.#firstNew = c.firstNew; // a drag to the end does not stop there
     this.#updateSeen();
     this.#drawLatest();
-  }
-
-  /** @param {boolean} dragged a drag to the end does not stop at what has arrived meanwhile */
-  #released(dragged) {
-    if (dragged) {
-      this.#firstNew = this.#conversation?.firstNew ?? null;
-      this.#updateSeen();
-    }
-    this.#chat.onchange();
   }
 
   /**
@@ -332,13 +330,17 @@ export class LogView {
    * @param {Message} m
    */
   #refusal(c, m) {
+    const keepPlace = () => {
+      const next = c.messages[c.messages.indexOf(m) + 1];
+      if (next && this.#position?.message === m) this.#position = this.#positionOf(next);
+    };
     const resend = button("small", "Send again", () => {
+      keepPlace();
       this.#session.resend(c, m);
       this.#moveFocus();
     });
     const discard = button("small", "Discard", () => {
-      const next = c.messages[c.messages.indexOf(m) + 1];
-      if (next && this.#position?.message === m) this.#position = this.#positionOf(next);
+      keepPlace();
       this.#chat.discard(c, m);
       this.#moveFocus();
     });
@@ -378,7 +380,8 @@ export class LogView {
       else low = middle + 1;
     }
     if (low > 0 && elements[low].offsetTop > scrollTop + clientHeight) low--;
-    return messages.slice(low).find(({ state }) => state === "sent" || state === "refused") ?? messages[low];
+    const stays = (/** @type {Message} */ { state }) => state === "sent" || state === "refused";
+    return messages.slice(low).find(stays) ?? messages.findLast(stays) ?? messages[low];
   }
 
   /**

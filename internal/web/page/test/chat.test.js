@@ -24,13 +24,12 @@ test("an old message under our anonymous name is not ours", () => {
   assert.match(classes("alice"), /mine/);
 });
 
-test("a message of ours removes the mark of new messages only if they were read", () => {
+test("a message that is sent again leaves the mark of new messages", () => {
   const chat = new Chat();
   chat.setSeen(false, true);
   chat.receive({ id: 1, from: "bob", text: "unread" });
   chat.addOwn("", "sent again");
   assert.equal(chat.room.firstNew?.text, "unread");
-  chat.setSeen(true);
-  chat.addOwn("", "an answer");
+  chat.unmark();
   assert.equal(chat.room.firstNew, null);
 });
