@@ -145,7 +145,7 @@ func help(t *conform.ServerT) {
 func lacks(t *conform.ServerT, p *conform.Peer, command string) bool {
 	p.Send(command)
 	line, _ := p.Line(t.Timeout())
-	return strings.HasPrefix(line, "cmderr")
+	return strings.HasPrefix(line, "cmderr command not supported")
 }
 
 func noArgumentTaken(t *conform.ServerT) {
