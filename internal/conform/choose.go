@@ -73,7 +73,12 @@ func (t *ClientT) awaitMenu() {
 		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
 	}
 	t.Await(reaction, t.rig.Reacted)
-	t.awaitPrompt(pause, func() bool { return !isUnfinished(t.firstMenu) || isUnfinished(t.Screen()) })
+	prompt := t.firstMenu[strings.LastIndexByte(t.firstMenu, '\n')+1:]
+	prompts := func() bool { // a thread that reads may print after the prompt
+		return t.promptless || isUnfinished(t.Screen()) || strings.Contains(t.Screen()[t.typedAt:], prompt)
+	}
+	t.awaitPrompt(pause, prompts)
+	t.promptless = t.promptless || !prompts()
 }
 
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
@@ -97,6 +102,7 @@ func (t *ClientT) awaitQuestion() {
 
 func (t *ClientT) enter(keys string) {
 	t.acted(Quote(keys) + " was typed")
+	t.typedAt = len(t.Screen())
 	t.log.Add("program", record.Typed, keys)
 	err := t.rig.Type(keys)
 	t.stopIfInterrupted()

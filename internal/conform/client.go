@@ -23,6 +23,9 @@ type ClientT struct {
 
 	connected bool   // the program has connected since its last start
 	firstMenu string // its screen before the first key
+	typedAt   int    // the length of its screen at the last key
+	// promptless says that its prompt has failed to come. To wait before each choice would take minutes.
+	promptless bool
 }
 
 // StartTime is how long a program may take until it shows something or connects.
@@ -55,7 +58,7 @@ func (t *ClientT) start(listen func(context.Context) (net.Listener, error)) {
 	}
 	started, err := rig.Start(t.ctx, t.opts.Programs, listener, func(text string) { t.log.Add("program", record.Shown, text) })
 	if err == nil {
-		t.rig, t.connected = started, false
+		t.rig, t.connected, t.typedAt = started, false, 0
 	}
 	t.stopIfInterrupted()
 	switch {
