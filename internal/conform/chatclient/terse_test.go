@@ -9,13 +9,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/internal/conform"
 )
 
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
 // other error. Its name can make it log in only once, repeat a refused name, or hide refusals after
-// a login. A strict one ends at a choice that is no number.
+// a login. A strict one ends at a choice that is no number, and a slow one pauses after sync.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -33,6 +34,9 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 			}
 			answers, state = bufio.NewReader(conn), "connected"
 			ask("sync")
+			if name == "terse-slow" {
+				<-time.After(time.Second)
+			}
 		case len(keys.Text()) > 1 && name == "terse-once-strict":
 			return errors.New("that is no number")
 		case keys.Text() == "3" && (state == "connected" || !strings.HasPrefix(name, "terse-once")):
@@ -60,7 +64,7 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 
 // The template's line with the state is not a part of a refusal.
 func TestShortRefusals(t *testing.T) {
-	for _, name := range []string{"terse", "terse-once", "terse-once-strict"} {
+	for _, name := range []string{"terse", "terse-once", "terse-once-strict", "terse-slow"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			results := run(t, conform.Options{Programs: programs(t, name), Only: []string{"client-login-refused"}}).Results

@@ -39,6 +39,9 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 	for i, refusal := range refusals {
 		from := len(t.Screen())
 		ask()
+		if late := t.Screen()[from:]; i == 0 { // a program that pauses shows its menu only now
+			menu += "\n" + late[:strings.LastIndexByte(late, '\n')+1]
+		}
 		answered := len(t.Screen())
 		p.Send(refusal)
 		text, found := t.Finds(from, reasonOf(refusal))
