@@ -39,15 +39,15 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 	for i, refusal := range refusals {
 		from := len(t.Screen())
 		ask()
-		if late := t.Screen()[from:]; i == 0 { // a program that pauses shows its menu only now
-			menu += "\n" + late[:strings.LastIndexByte(late, '\n')+1]
-		}
 		answered := len(t.Screen())
 		p.Send(refusal)
 		text, found := t.Finds(from, reasonOf(refusal))
 		shown = append(shown, reaction{text, text[min(len(text), answered-from):]})
 		inOwnWords[i] = !found
 	}
+	// A program that pauses shows its menu only just before its question.
+	late := strings.TrimSuffix(shown[0].all, shown[0].after)
+	menu += "\n" + late[:strings.LastIndexByte(late, '\n')+1]
 	t.Note("The next attempt succeeds.")
 	if t.ByHand() {
 		ask()
