@@ -237,6 +237,9 @@ func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool
 		s.stats.TooLong.Add(1)
 		s.Reply(proto.CmdLineTooLong)
 	case s.handled == 0 && proto.EndsAsHTTP(proto.Trim(line)), s.handled == 2 && proto.EndsPreface(s.Head(), line):
+		if !s.publish(now) { // else the next session would publish the second line
+			return false, true
+		}
 		s.stats.Lines[proto.Unsupported].Add(1)
 		s.Reply(proto.CmdUnsupported)
 		s.Drain(now, HTTP)

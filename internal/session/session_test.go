@@ -308,6 +308,7 @@ func TestPrefaceOfHTTP2(t *testing.T) {
 	browser.expect("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\nmsg planted\n", refused, refused, refused)
 	browser.ends(session.Lingering, session.HTTP)
 	person.expect("PRINT\n\nSM\nmsg hi\n", refused, refused, refused, "msgok 0")
+	r.join().expect("PRI x\nmsg before\nSM\n", refused, "msgok 1", refused) // P-43
 }
 
 // later postpones the replies to these kinds of requests.
