@@ -57,6 +57,22 @@ func TestFailsUntilAMessageFits(t *testing.T) {
 	})
 }
 
+// Each commit needs the row that describes the file.
+func TestFailsWithoutItsState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file})
+		edit(t, file, "DELETE FROM state")
+		if m.say("lost").Stored() {
+			t.Fatal("stored without a state")
+		}
+		<-time.After(5 * time.Second)
+		if m.h.Disk().Err == nil {
+			t.Error("the file counts as working again")
+		}
+	})
+}
+
 // lines is a log whose lines a test can wait for.
 type lines chan string
 

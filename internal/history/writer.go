@@ -145,8 +145,8 @@ func (l *Log) storeGap() error {
 	unkept := l.unkept
 	l.mu.Unlock()
 	err := l.file.transactUntil(time.Now(), func(tx *sql.Tx) error {
-		_, err := tx.Exec(lostUpTo, unkept)
-		return err
+		// Like a commit of messages, this fails if somebody has deleted the row.
+		return tx.QueryRow(lostUpTo+" RETURNING lost", unkept).Scan(new(int64))
 	})
 	if err == nil && l.present() == nil { // else the next start opens another file
 		l.recorded.Store(unkept)
