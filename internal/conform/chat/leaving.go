@@ -76,6 +76,14 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 	alice.PassOver(isMessage)
 	leave(bob)
 	inherits(t, alice, bob)
+	if t.Course() {
+		return
+	}
+	t.Note("A server that looks for departed clients only now and then has just done so. So another pair tries the same.")
+	alice, bob = t.Connect("alice2"), member(t, "bob2")
+	alice.PassOver(isMessage)
+	leave(bob)
+	inherits(t, alice, bob)
 }
 
 func nameFreeInAnyState(t *conform.ServerT) {

@@ -30,6 +30,7 @@ type wrong struct {
 	recent []time.Time // messages of all clients, for one flaw
 	stuck  bool        // a lock is never released
 	listed bool        // users has been answered
+	swept  bool        // a client with a login has left, just in time for a sweep
 	kept   map[string][]string
 }
 
@@ -142,6 +143,9 @@ func (w *wrong) serve(g *guest) {
 	w.mu.Lock()
 	late := w.flaw == "inbox-holds-the-name" && len(g.inbox) > 0 || w.flaw == "inbox-and-long-line-holds-the-name" && len(line) > 16384
 	late = late || w.flaw == "keeps-silent-resets" && line == "" && lines.Err() != nil
+	if w.flaw == "sweeps" && g.authorized {
+		late, w.swept = w.swept, true
+	}
 	w.mu.Unlock()
 	if late {
 		<-time.After(3 * time.Second)
