@@ -115,7 +115,7 @@ func (f *serveFlags) clientLimits(flags *pflag.FlagSet) {
 
 func (f *serveFlags) serverLimits(flags *pflag.FlagSet) {
 	o := &f.opts
-	flags.Var(&f.memoryLimit, "memory-limit", "memory of the server (default half of the machine or cgroup)")
+	flags.Var(&f.memoryLimit, "memory-limit", "memory of the server (default a third of the machine or cgroup)")
 	flags.IntVar(&o.MaxConns, "max-conns", o.MaxConns, "maximum connections; 0 means what open files and memory allow")
 	flags.IntVar(&o.MaxConnsPerIP, "max-conns-per-ip", o.MaxConnsPerIP, "maximum connections from one address; 0 means no limit")
 	flags.IntVar(&o.ConnectRate, "connect-rate", 0, "new connections per second and address; 0 means no limit")

@@ -20,6 +20,9 @@ const (
 	// waiterSize is the memory of any other connection while a goroutine waits on its behalf: for a
 	// query, for NATS or for the kernel. We measured 6 to 8 KiB.
 	waiterSize = 8 << 10
+	// defaultShare divides the memory of the machine. All excesses together take the program to twice
+	// its limit, and the kernel needs buffers too (decision 30).
+	defaultShare = 3
 	// unknownMemory is the limit if the system does not report its memory.
 	unknownMemory = 1 << 30
 )
@@ -61,17 +64,17 @@ func historyMemory(limit, most int) int {
 // LeastMemoryLimit returns the smallest memory limit for outboxes of this size.
 func LeastMemoryLimit(outboxLimit int) int { return max(leastMemory, memoryPerOutbox*outboxLimit) }
 
-// DefaultMemoryLimit returns half of the memory that this process may use: that of its
+// DefaultMemoryLimit returns a third of the memory that this process may use: that of its
 // cgroup, or that of the machine if it is smaller.
 func DefaultMemoryLimit() int {
-	limit := uint64(2 * unknownMemory)
+	limit := uint64(defaultShare * unknownMemory)
 	if machine, err := memlimit.FromSystem(); err == nil {
 		limit = machine
 	}
 	if group, err := memlimit.FromCgroup(); err == nil {
 		limit = min(limit, group)
 	}
-	return int(limit / 2)
+	return int(limit / defaultShare)
 }
 
 // relieve reduces the memory of sessions below the limit. The loop calls it.

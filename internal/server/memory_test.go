@@ -14,13 +14,13 @@ import (
 	"parley/internal/server"
 )
 
-// The default is half of the machine's memory, or less in a cgroup that has a limit.
+// The default is a third of the machine's memory, or less in a cgroup that has a limit.
 func TestDefaultMemoryLimit(t *testing.T) {
 	machine, err := memlimit.FromSystem()
 	if err != nil {
 		t.Skip("this system does not tell how much memory it has")
 	}
-	if got := server.DefaultMemoryLimit(); got <= 0 || got > int(machine/2) {
+	if got := server.DefaultMemoryLimit(); got <= 0 || got > int(machine/3) {
 		t.Errorf("%d of %d bytes", got, machine)
 	}
 }
