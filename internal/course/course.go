@@ -195,9 +195,18 @@ func (c *Course) Validate() error {
 			return fmt.Errorf("%s: %w", part, err)
 		}
 	}
-	l := c.Limits
-	if min(l.Build, l.Time) <= 0 || min(l.Memory, l.Disk) == 0 || l.Processes <= 0 {
+	return c.Limits.validate()
+}
+
+// validate also refuses a bare number, which means nanoseconds or bytes.
+func (l Limits) validate() error {
+	switch {
+	case min(l.Build, l.Time) <= 0 || min(l.Memory, l.Disk) == 0 || l.Processes <= 0:
 		return errors.New("limits: must be positive")
+	case min(l.Build, l.Time) < time.Millisecond:
+		return errors.New(`limits: build and time need a unit, such as "90s"`)
+	case min(l.Memory, l.Disk) < 64<<10:
+		return errors.New(`limits: memory and disk need a unit, such as "512MiB"`)
 	}
 	return nil
 }

@@ -67,6 +67,8 @@ func TestLoadRefuses(t *testing.T) {
 		"[server]\npoints = {19 = 0}":     "step 19 cannot be off",
 		"[client]\npoints = {5 = 0}":      "client: points: step 5 cannot be off",
 		"[limits]\nmemory = 'much'":       `"much" is not a size such as 512MiB`,
+		"[limits]\nmemory = 512":          `need a unit, such as "512MiB"`,
+		"[limits]\nbuild = 60":            `need a unit, such as "90s"`,
 		"[limits]\nprocesses = 0":         "limits: must be positive",
 		"[server]\nrun = 'rm -rf /home'":  "there is no setting server.run",
 		"[limits]\ntime = 'a long while'": "a long while",
