@@ -66,11 +66,12 @@ var lists = []*conform.Check{
 	},
 }
 
+var nameList = conform.Matching(`users( \S+)+`, "`users` and the names, each after one space")
+
 // namesAsked returns the names that p gets for `users`.
 func namesAsked(p *conform.Peer) []string {
 	p.Send("users")
-	line := p.Expect(conform.Matching(`users( \S+)+`, "`users` and the names, each after one space"))
-	return strings.Fields(line)[1:]
+	return strings.Fields(p.Expect(nameList))[1:]
 }
 
 // listed fails the check unless each name is in the list exactly once.
@@ -90,19 +91,31 @@ func listed(t *conform.ServerT, list []string, names ...string) {
 
 func users(t *conform.ServerT) {
 	peers := members(t, "alice", "bob")
+	want := nameList.Because(func(got string) string {
+		if !nameList.Is(tidyList(got)) {
+			return ""
+		}
+		t.Overlook(conform.Habit{Says: "the extra spaces in the answer to `users`", Read: tidyList})
+		return "it sends a space too many, for example after the last name"
+	})
 	for _, p := range peers {
-		list := namesAsked(p)
-		if slices.Contains(list, peers[0].Name+",") {
-			t.Overlook(conform.Habit{Says: "the commas in the answer to `users`", Read: func(line string) string {
-				if strings.HasPrefix(line, "users ") {
-					return strings.ReplaceAll(line, ",", "")
-				}
-				return line
-			}})
+		p.Send("users")
+		line := p.Expect(want)
+		list := strings.Fields(line)[1:]
+		if strings.Contains(line, peers[0].Name+",") {
+			t.Overlook(conform.Habit{Says: "the commas in the answer to `users`", Read: tidyList})
 			t.FailBecause("it separates the names with commas", conform.WrongLine, "only spaces between the names", "%s got %q", p.Who, list)
 		}
 		listed(t, list, peers[0].Name, peers[1].Name)
 	}
+}
+
+// tidyList separates the names in an answer to `users` by single spaces. It changes no other line.
+func tidyList(line string) string {
+	if !strings.HasPrefix(line, "users ") {
+		return line
+	}
+	return strings.Join(strings.FieldsFunc(line, func(r rune) bool { return r == ' ' || r == ',' }), " ")
 }
 
 func usersAnonymous(t *conform.ServerT) {

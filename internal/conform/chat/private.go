@@ -136,7 +136,12 @@ func privmsgDelivered(t *conform.ServerT) {
 		}
 		return ""
 	}))
-	alice.Expect(conform.Exactly("msgok 1").IfMissing(func(string) string {
+	alice.Expect(conform.Exactly("msgok 1").Because(func(got string) string {
+		if got != "msgok" {
+			return ""
+		}
+		return overlookNoNumber(t)
+	}).IfMissing(func(string) string {
 		alice.TrySend("msg " + t.Text("for all") + "\n" + t.Fence().Command + "\n")
 		if first, ok := alice.Line(t.Timeout()); !ok || t.Fence().Is(first) {
 			return "" // public messages get no answer either: msg-answered covers that

@@ -104,6 +104,17 @@ func msgNotToSender(t *conform.ServerT) {
 	}
 }
 
+// overlookNoNumber makes other checks accept `msgok` alone, and returns the cause of the failure.
+func overlookNoNumber(t *conform.ServerT) string {
+	t.Overlook(conform.Habit{Says: "the missing number in `msgok`", Read: func(line string) string {
+		if line == "msgok" {
+			return "msgok 1"
+		}
+		return line
+	}})
+	return "it sends `msgok` without the number of recipients"
+}
+
 func msgAnswered(t *conform.ServerT) {
 	alice := t.Connect("alice")
 	alice.PassOver(isMessage)
@@ -111,13 +122,7 @@ func msgAnswered(t *conform.ServerT) {
 	alice.Expect(msgok.Because(func(got string) string {
 		if got == "msgok" {
 			t.Learn(noNumber)
-			t.Overlook(conform.Habit{Says: "the missing number in `msgok`", Read: func(line string) string {
-				if line == "msgok" {
-					return "msgok 1"
-				}
-				return line
-			}})
-			return "it sends `msgok` without the number of recipients"
+			return overlookNoNumber(t)
 		}
 		if !countAndWords.MatchString(got) {
 			t.Learn(noNumber)

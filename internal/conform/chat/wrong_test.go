@@ -232,6 +232,9 @@ func (w *wrong) users() string {
 	}
 	w.listed = true
 	slices.Sort(names)
+	if w.flaw == "space-after-each-name" {
+		names = append(names, "")
+	}
 	return "users " + strings.Join(names, " ")
 }
 
@@ -388,6 +391,9 @@ func (w *wrong) whisper(g *guest, argument string) string {
 		return "msgerr incorrect recipient"
 	}
 	w.deliver(to, "privmsg "+g.name+" "+text)
+	if w.flaw == "private-without-number" {
+		return "msgok"
+	}
 	return "msgok 1"
 }
 
