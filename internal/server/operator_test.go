@@ -90,6 +90,25 @@ func TestBanOfAnAddress(t *testing.T) {
 	dial(t, addrs["chat"]).expect("login alice", "loginok")
 }
 
+// A banned address gets a handshake, so that it can read why. That must not keep others out.
+//
+// Rules: P-75
+func TestBannedHandshakeHasNoPlace(t *testing.T) {
+	opts := options()
+	overTLS(t, &opts)
+	opts.MaxConns = 1
+	srv, addrs := start(t, opts)
+	srv.Operate(t.Context(), order(t, "ban", "127.0.0.1"))
+	dial(t, addrs["tls"]) // and never begins its handshake
+	secure, err := ways["over TLS"].dial(t.Context(), addrs["tls"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	lastWords(t, secure, "cmderr banned: too loud\n")
+	srv.Operate(t.Context(), order(t, "unban", "127.0.0.1"))
+	dial(t, addrs["chat"]).expect("login alice", "loginok")
+}
+
 func reload(t *testing.T, srv *server.Server, opts server.Options) (renewed bool) {
 	t.Helper()
 	renewed, err := srv.Reload(t.Context(), opts)

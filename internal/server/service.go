@@ -153,15 +153,21 @@ func (p *pauses) after(err error) (pause time.Duration) {
 // take leads a connection that the loop does not poll through the gate. Only then does it start a
 // goroutine, or a burst of connections could take all descriptors before their goroutines run.
 func (svc *service) take(nc net.Conn) {
-	at := svc.server.gate.enter(remoteOf(nc).Addr(), true)
+	s, ip := svc.server, remoteOf(nc).Addr()
+	at := s.gate.enter(ip, true)
 	if !at.taken {
 		svc.turnAway(nc, at, svc.phrase(at.refusal()))
 		return
 	}
-	svc.server.running.Go(func() { svc.host(nc, at) })
+	// A banned address gets a handshake so that it can read the reason, but no place while it does.
+	if svc.secure != nil && !s.welcomes(s.gate, ip) && !at.partBelow(maxClosing/2) {
+		svc.turnAway(nc, at, refusal{limit: "banned"})
+		return
+	}
+	s.running.Go(func() { svc.host(nc, at) })
 }
 
-// host serves a connection that has a place, until it ends.
+// host serves a connection that the gate has counted, until it ends.
 func (svc *service) host(nc net.Conn, at place) {
 	s, remote := svc.server, remoteOf(nc)
 	nc = s.withTail(svc.patient(nc), at)
