@@ -90,6 +90,7 @@ func protect(header http.Header) {
 	header.Set("Content-Security-Policy", policy)
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "no-referrer")
+	header.Set("X-DNS-Prefetch-Control", "off") // or Firefox looks up the host of each link that a stranger sends
 }
 
 // ServeHTTP implements [http.Handler].

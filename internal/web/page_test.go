@@ -83,6 +83,9 @@ func TestPagePolicy(t *testing.T) {
 		if header.Get("X-Content-Type-Options") != "nosniff" || header.Get("Referrer-Policy") != "no-referrer" {
 			t.Errorf("%s: %v", path, header)
 		}
+		if header.Get("X-DNS-Prefetch-Control") != "off" {
+			t.Errorf("%s: Firefox would look up the hosts of all links", path)
+		}
 	}
 	if a := get(t, url+"/no/such/page"); a.status != http.StatusNotFound {
 		t.Errorf("missing page: status %d", a.status)
