@@ -1,8 +1,13 @@
 package e2e
 
 import (
+	"context"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
 )
 
 // TestHeightOfAHiddenLog makes the log higher and lower again without a frame, as a status line
@@ -53,4 +58,38 @@ func TestTitleNeedsNoTimer(t *testing.T) {
 		window.setTimeout = (f, ms) => timer(f, ms ?? 60_000)`)
 	s.dial().request("msg hi", "msgok")
 	tb.wait(`document.title === "(1) parley"`)
+}
+
+// TestVisitWithoutHistory leaves a page that could not connect. The next one knows what was read.
+func TestVisitWithoutHistory(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	c.lines(0, 5)
+	tb := s.open(360, 640)
+	tb.waitText("line 4")
+	tb.do(chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := cdp.Call(ctx, t, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+			Source: `if (sessionStorage.offline) WebSocket = class extends EventTarget {}`,
+		})
+		return err
+	}))
+	tb.run(`sessionStorage.offline = true`)
+	tb.do(chromedp.Reload())
+	c.lines(5, 85)
+	tb.run(`delete sessionStorage.offline`)
+	tb.do(chromedp.Reload())
+	tb.wait(`document.querySelector("#latest").textContent === "80 new ↓"`)
+}
+
+// TestLogWithoutRoom leaves the log only its padding, as the keyboard of a phone can.
+func TestLogWithoutRoom(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	c.lines(0, 1)
+	tb := s.open(360, 640)
+	tb.waitText("line 0")
+	tb.run(`document.querySelector("#log").style.height = "0"`)
+	tb.do(twoFrames)
+	c.lines(1, 4)
+	tb.wait(`document.title === "(3) parley"`)
 }

@@ -68,8 +68,14 @@ func TestDragToTheEndWithoutConnection(t *testing.T) {
 	}
 }
 
-// TestPressWhileCatchingUp returns to the page, and rests on the scroll bar while the missed messages arrive.
+// TestPressWhileCatchingUp rests on the scroll bar while the missed messages arrive.
 func TestPressWhileCatchingUp(t *testing.T) {
+	for _, place := range []string{"away", "in front"} {
+		t.Run(place, func(t *testing.T) { pressWhileCatchingUp(t, place) })
+	}
+}
+
+func pressWhileCatchingUp(t *testing.T, place string) {
 	s := serve(t, "--spam-rate", "0")
 	c, n := s.dial(), s.proxy()
 	c.lines(0, 60)
@@ -78,7 +84,7 @@ func TestPressWhileCatchingUp(t *testing.T) {
 	n.block(true)
 	n.disconnect()
 	tb.wait(`document.body.dataset.state !== "anonymous"`)
-	tb.run(window + `put("away")`)
+	tb.run(window + `put("` + place + `")`)
 	c.lines(60, 160)
 	tb.run(`put("in front"); document.querySelector("#log").dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 }))`)
 	n.block(false)

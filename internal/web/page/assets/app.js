@@ -179,7 +179,7 @@ addEventListener("beforeunload", (event) => {
 function leave() {
   chat.leave();
   const { unread, firstNew, newAfter, newest } = chat.room;
-  local.set("read", String(unread > 0 && firstNew ? newAfter : newest));
+  if (newest > 0) local.set("read", String(unread > 0 && firstNew ? newAfter : newest)); // otherwise nothing has loaded
 }
 
 // A phone's keyboard covers a part of the page, and only the visual viewport reports the

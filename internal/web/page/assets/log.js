@@ -48,7 +48,8 @@ export class LogView {
   #latest = byId("latest");
   #empty = byId("empty");
   #scroll = new Scroll(this.#box, {
-    released: (dragged) => {
+    released: (dragged, moved) => {
+      if (moved) this.#firstNew = this.#conversation?.firstNew ?? null; // a drag to the end does not stop there
       if (dragged) this.#updateSeen();
       this.#chat.onchange();
     },
@@ -90,7 +91,7 @@ export class LogView {
   /** Tells the chat whether the user sees the end of the log, or reads older messages. */
   #updateSeen() {
     const following = this.#scroll.following && !this.#scroll.held;
-    this.#chat.setSeen(following && inFront() && this.#box.clientHeight > 0, !following);
+    this.#chat.setSeen(following && inFront() && this.#box.clientHeight > minHeight, !following);
   }
 
   /** Moves the focus away from a button that disappears. */
@@ -195,7 +196,7 @@ export class LogView {
       this.#scroll.following = true;
       this.#position = this.#firstNew = null;
     }
-    if (this.#scroll.held && !switched) return this.#wait(c);
+    if (this.#scroll.held && !switched) return this.#wait();
     if (this.#position && this.#scroll.atEnd && this.#isNewestNext(c)) {
       this.#scroll.following = true;
       this.#position = null;
@@ -241,12 +242,8 @@ export class LogView {
     return before !== undefined && before !== messages.at(-1) && this.#drawn.has(before);
   }
 
-  /**
-   * Only counts new messages, while the user holds the scroll bar.
-   * @param {Conversation} c
-   */
-  #wait(c) {
-    this.#firstNew = c.firstNew; // a drag to the end does not stop there
+  /** Only counts new messages, while the user holds the scroll bar. */
+  #wait() {
     this.#updateSeen();
     this.#drawLatest();
   }

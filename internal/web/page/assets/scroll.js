@@ -28,6 +28,8 @@ export class Scroll {
   held = false;
   /** The height at which the user has pressed the scroll bar. */
   #pressedAt = 0;
+  /** Has the user scrolled since then? */
+  #moved = false;
   #box;
   #listener;
   /** The position and sizes of the box when we last read them. */
@@ -42,7 +44,7 @@ export class Scroll {
   /**
    * @param {HTMLElement} box
    * @param {object} listener
-   * @param {(dragged: boolean) => void} listener.released is called when the user no longer holds the scroll bar
+   * @param {(dragged: boolean, moved: boolean) => void} listener.released is called when the user no longer holds the scroll bar
    * @param {() => void} [listener.scrolled] is called after the user has scrolled
    * @param {() => void} [listener.resized] is called after the layout has changed, and calls follow
    * @param {() => boolean} [listener.hasEnd] does the box contain the end of the content?
@@ -62,6 +64,7 @@ export class Scroll {
     box.addEventListener("pointerdown", ({ target, button, clientY }) => {
       this.#steered(false);
       this.#pressedAt = clientY;
+      this.#moved = false;
       if (target === box && button === 0) this.held = true;
     });
     // If a context menu takes the release, the next move shows it.
@@ -75,7 +78,7 @@ export class Scroll {
           this.following = false;
           scrolled();
         }
-        released(dragged);
+        released(dragged, dragged || this.#moved);
       });
     }
   }
@@ -98,6 +101,7 @@ export class Scroll {
       this.following ||= scrollTop > top && missed > 0 && this.#below() < missed + nearEnd && this.#listener.hasEnd();
       if (this.following) return this.#listener.resized();
     }
+    this.#moved = true;
     this.accept();
     this.#listener.scrolled();
   }
