@@ -75,7 +75,7 @@ func (t *ClientT) awaitMenu() {
 	t.Await(reaction, t.rig.Reacted)
 	prompt := t.firstMenu[strings.LastIndexByte(t.firstMenu, '\n')+1:]
 	prompts := func() bool { // a thread that reads may print after the prompt
-		return t.promptless || isUnfinished(t.Screen()) || strings.Contains(t.Screen()[t.typedAt:], prompt)
+		return t.promptless || isUnfinished(t.Screen()) || strings.Contains("\n"+t.Screen()[t.typedAt:], "\n"+prompt)
 	}
 	t.awaitPrompt(pause, prompts)
 	t.promptless = t.promptless || !prompts()

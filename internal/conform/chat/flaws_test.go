@@ -180,6 +180,7 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"inbox-limits-only-public", "inbox-limits", conform.DialectParley, "there were 1010"},
 		{"inbox-holds-the-name", "name-free-in-any-state", conform.DialectParley, "stays taken"},
 		{"inbox-and-long-line-holds-the-name", "name-free-in-any-state", conform.DialectParley, "stays taken"},
+		{"drops-its-queue", "half-close", conform.DialectCourse, "the answer to her message"},
 		{"sweeps", "name-free-after-reset", conform.DialectParley, "stays taken"},
 		{"keeps-silent-resets", "users-gone-without-a-line", conform.DialectParley, "still"},
 		{"counts-no-silent", "member-in-time", conform.DialectParley, "did not count bob"},

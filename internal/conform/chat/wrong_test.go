@@ -118,6 +118,9 @@ func (w *wrong) serve(g *guest) {
 	var line string
 	for lines.Scan() {
 		line = strings.TrimSpace(lines.Text())
+		if w.flaw == "drops-its-queue" && strings.Contains(line, "last words") {
+			break
+		}
 		if w.flaw == "dies-at-garbage" && !utf8.ValidString(line) {
 			w.die()
 		}

@@ -2,6 +2,7 @@ package chatclient_test
 
 import (
 	"os/exec"
+	"strings"
 	"testing"
 
 	"parley/internal/conform"
@@ -60,6 +61,11 @@ let socket, shown = () => {}, logins = 0;
 
 // The checker types only when the menu is back.
 func TestBusyBeforeTheMenu(t *testing.T) { nodePasses(t, busy, "client-cmderr") }
+
+// The prompt counts only at the start of a line.
+func TestAnswerContainsThePrompt(t *testing.T) {
+	nodePasses(t, strings.Replace(busy, "console.log(", "console.log('<server>', ", 1), "client-cmderr", "client-login-refused")
+}
 
 // The menu may come before an answer, and on the same line.
 func TestAnswerRacesTheMenu(t *testing.T) {
