@@ -158,8 +158,8 @@ func shellWords(words []string) string {
 
 // selectChecks returns the checks that the flags ask for.
 func (f *checkFlags) selectChecks(kind conform.Target) ([]*conform.Check, error) {
-	if !hasStep(kind, f.opts.Step) {
-		return nil, usagef("--step: a client has no step %d; the assignment has steps 1 to %d for clients", f.opts.Step, clientSteps)
+	if !kind.HasStep(f.opts.Step) {
+		return nil, usagef("--step: a client has no step %d; the assignment has steps 1 to %d for clients", f.opts.Step, conform.ClientSteps)
 	}
 	for i, name := range f.opts.Only {
 		if f.opts.Only[i] = ruleOrCheck(name); f.view.hides() {

@@ -60,15 +60,7 @@ func (f *listFlags) kinds() []conform.Target {
 	if f.kind != "" {
 		return []conform.Target{f.kind}
 	}
-	return slices.DeleteFunc(catalog.Targets(), func(kind conform.Target) bool { return !hasStep(kind, f.step) })
-}
-
-// clientSteps is the number of the assignment's steps for clients.
-const clientSteps = 9
-
-// hasStep reports whether the assignment has a step for a kind of program.
-func hasStep(kind conform.Target, step int) bool {
-	return kind != conform.Client || step <= clientSteps || step == conform.ExtraStep
+	return slices.DeleteFunc(catalog.Targets(), func(kind conform.Target) bool { return !kind.HasStep(f.step) })
 }
 
 func newCheckList(w world) *cobra.Command {

@@ -37,6 +37,14 @@ const (
 // ExtraStep is the number for "extra" in the assignment's lists of steps.
 const ExtraStep = 22
 
+// ClientSteps is the number of the assignment's steps for clients.
+const ClientSteps = 9
+
+// HasStep reports whether the assignment has a step, from 0 to [ExtraStep], for this kind of program.
+func (t Target) HasStep(step int) bool {
+	return t != Client || step <= ClientSteps || step == ExtraStep
+}
+
 // Check covers one behaviour of a correct program.
 type Check struct {
 	ID     string     // unique over all targets; lower-case words and hyphens

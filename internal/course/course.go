@@ -191,7 +191,7 @@ func (c *Course) Validate() error {
 		return fmt.Errorf("host: %q is not the name or the address of a machine", c.Host)
 	}
 	for _, part := range Default().Parts {
-		if err := c.Of(part).validate(*needed.Of(part)); err != nil {
+		if err := c.Of(part).validate(part); err != nil {
 			return fmt.Errorf("%s: %w", part, err)
 		}
 	}
@@ -211,8 +211,8 @@ func (l Limits) validate() error {
 	return nil
 }
 
-func (p *Part) validate(needed []int) error {
-	if p.Step < 0 || p.Step > conform.ExtraStep {
+func (p *Part) validate(part conform.Target) error {
+	if p.Step < 0 || p.Step > conform.ExtraStep || !part.HasStep(p.Step) {
 		return fmt.Errorf("step: there is no step %d", p.Step)
 	}
 	if p.Port < 1 || p.Port > 65535 {
@@ -227,7 +227,7 @@ func (p *Part) validate(needed []int) error {
 			return fmt.Errorf("points: step %s has %d points", name, points)
 		}
 	}
-	for _, step := range needed {
+	for _, step := range *needed.Of(part) {
 		if !p.Has(step) && (p.Step == 0 || step <= p.Step) {
 			return fmt.Errorf("points: step %d cannot be off, because the checks of other steps need it; end earlier with step = %d", step, step-1)
 		}

@@ -61,6 +61,7 @@ func TestLoadRefuses(t *testing.T) {
 		`parts = ["chat"]`:                `there is no part "chat"; choose from sum-client,`,
 		`parts = ["client", "client"]`:    "client is there twice",
 		"[client]\nstep = 23":             "client: step: there is no step 23",
+		"[client]\nstep = 10":             "client: step: there is no step 10",
 		"[client]\nport = 0":              "client: port: 0 is not a port",
 		"[client]\npoints = {22 = 1}":     `there is no step "22"`,
 		"[client]\npoints = {1 = -1}":     "step 1 has -1 points",

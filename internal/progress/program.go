@@ -131,7 +131,7 @@ func (p *Program) client(_ context.Context, command []string, opts *conform.Opti
 			return err
 		}
 	}
-	if !p.canBeTold() && how.Keys == nil {
+	if !p.canBeTold() && !how.Keys.AsksForPort() {
 		how.Listen = p.address()
 	}
 	opts.Address = p.Command.Run

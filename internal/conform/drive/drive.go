@@ -56,7 +56,7 @@ func New(opts Options) (*Programs, error) {
 	if opts.open == nil {
 		opts.open = openConsole
 	}
-	canBeTold := strings.Contains(strings.Join(opts.Command, " "), "{port}") || opts.Keys.asksForPort()
+	canBeTold := strings.Contains(strings.Join(opts.Command, " "), "{port}") || opts.Keys.AsksForPort()
 	switch {
 	case opts.Listen == "" && canBeTold:
 		opts.Listen = "127.0.0.1:0"

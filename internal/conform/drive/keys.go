@@ -103,8 +103,8 @@ func actionNames() []string {
 	return names
 }
 
-// asksForPort reports whether the menu asks for the port.
-func (k Keys) asksForPort() bool {
+// AsksForPort reports whether the menu asks for the port.
+func (k Keys) AsksForPort() bool {
 	return strings.Contains(strings.Join(slices.Concat(k["start"], k["connect"]), "\n"), "{port}")
 }
 
