@@ -16,16 +16,17 @@ func rngFor(seed uint64, stream string) *rand.Rand {
 const (
 	letters = "bcdfghjkmnpqrstvwxyz" // no vowels, so no words by accident
 	digits  = "23456789"
+	ends    = "fqwz" // in no word of the protocol, so strip("msg ") leaves them
 )
 
-// newToken returns a word that only one check of one run uses: a letter, then seven
-// letters and digits.
+// newToken returns a word that only one check of one run uses: a letter, five letters and
+// digits, a digit, and a letter. Chance must not decide whether a wrong program copes with it.
 func newToken(rng *rand.Rand) string {
-	token := []byte{letters[rng.IntN(len(letters))]}
-	for range 7 {
+	token := []byte{ends[rng.IntN(len(ends))]}
+	for range 5 {
 		token = append(token, (letters + digits)[rng.IntN(len(letters)+len(digits))])
 	}
-	return string(token)
+	return string(append(token, digits[rng.IntN(len(digits))], ends[rng.IntN(len(ends))]))
 }
 
 // Quote returns bytes as a Go string literal, shortened if they are long. Control

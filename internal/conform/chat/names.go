@@ -26,7 +26,7 @@ var names = []*conform.Check{
 			alice.Send("login " + alice.Name)
 			alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
 				if got == badFormat {
-					return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows up to %d", len(alice.Name), proto.MaxName)
+					return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows digits, and up to %d characters", len(alice.Name), proto.MaxName)
 				}
 				return overlookWords(t, got, "loginok", alice.Name)
 			}))

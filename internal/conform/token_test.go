@@ -1,0 +1,16 @@
+package conform
+
+import (
+	"strings"
+	"testing"
+)
+
+// Programs with the same mistake must get the same points, whatever their tokens are.
+func TestTokensAreAlike(t *testing.T) {
+	for seed := range uint64(1000) {
+		token := newToken(rngFor(seed, ""))
+		if strings.Trim(token, "privmsg users login inbox") != token || !strings.ContainsAny(token, digits) {
+			t.Fatal(token)
+		}
+	}
+}
