@@ -143,14 +143,19 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 }
 
 // overstay counts a closed connection that still uses the kernel's memory. That may last long, so
-// half of maxClosing is reserved for others. Beyond that it takes a place, whatever the limits are.
+// half of maxClosing is reserved for others. Beyond that it takes a place, even if the server is full.
+// It returns nil if ip is above its own limit already; the connection itself may still count there.
 func (g *gate) overstay(ip netip.Addr) *place {
 	p := &place{gate: g, ip: ip}
-	if !p.partBelow(maxClosing / 2) {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		p.take()
+	if p.partBelow(maxClosing / 2) {
+		return p
 	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if most := g.rules.MaxConnsPerIP; most > 0 && g.byIP[access.Source(ip)] > most && !g.rules.exempt.Contains(ip) {
+		return nil
+	}
+	p.take()
 	return p
 }
 

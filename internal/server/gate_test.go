@@ -88,6 +88,19 @@ func TestTailsLeaveRoomForClosing(t *testing.T) {
 	}
 }
 
+// A connection that has returned its place cannot take another one far beyond the limit of its address.
+//
+// Rules: P-72
+func TestTailsKeepTheLimitOfAnAddress(t *testing.T) {
+	g, ip := newGate(10, Admission{MaxConnsPerIP: 5}), netip.MustParseAddr("192.0.2.1")
+	for range 2 * maxClosing {
+		g.overstay(ip)
+	}
+	if g.open != 6 {
+		t.Errorf("the address has %d places", g.open)
+	}
+}
+
 // An operator who asks for more connections than the memory allows learns both bounds.
 //
 // Rules: P-74

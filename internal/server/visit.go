@@ -183,6 +183,11 @@ func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 		return
 	}
 	at := g.overstay(ip)
+	if at == nil {
+		tail.Drop()
+		tail.Close()
+		return
+	}
 	follow := func() {
 		tail.Wait(s.accepting, s.peerTimeout, func() bool { return s.welcomes(g, ip) })
 		tail.Close()

@@ -39,11 +39,16 @@ func (t *Tail) Wait(ctx context.Context, timeout time.Duration, welcome func() b
 		if n := notSent(t.fd); n == 0 || n < left && welcome() {
 			left, since = n, time.Now()
 		} else if time.Since(since) >= timeout {
-			_ = unix.SetsockoptLinger(t.fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
+			t.Drop()
 			return
 		}
 	}
 	Abandon(uintptr(t.fd), timeout) // a little can still be in flight
+}
+
+// Drop makes the socket's last close reset the connection, which frees the kernel's memory.
+func (t *Tail) Drop() {
+	_ = unix.SetsockoptLinger(t.fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 }
 
 // Close leaves the rest to the kernel.

@@ -19,5 +19,8 @@ func Abandon(uintptr, time.Duration) {}
 // Wait does nothing.
 func (*Tail) Wait(context.Context, time.Duration, func() bool) {}
 
+// Drop does nothing.
+func (*Tail) Drop() {}
+
 // Close does nothing.
 func (*Tail) Close() {}
