@@ -76,6 +76,7 @@ type Member struct {
 
 	giveUp   func() // in a cluster: ends the wait for the first name, or for an answer
 	unsettle func() // makes the cluster forget that it waits for other nodes
+	release  func() // see [Member.AfterDeparture]
 
 	// These report whether this node has applied everything that other nodes answered
 	// before the last read (P-84), or will have with the next reply. All lines of one
@@ -146,6 +147,23 @@ func (m *Member) Closing() {
 	m.query.cancel()
 	m.room.drop(m)
 	m.Release()
+}
+
+// AfterDeparture calls release when the membership has ended, or at once if it has. Until then, a
+// cluster holds the member of a closed connection, with its name and its last request.
+func (m *Member) AfterDeparture(release func()) {
+	if m.Left() {
+		release()
+		return
+	}
+	m.release = release
+}
+
+// Departed is [session.Life.Departed].
+func (m *Member) Departed(now time.Time) {
+	if m.Session.Departed(now); m.release != nil {
+		m.release()
+	}
 }
 
 // replied handles a reply that did not come at once.

@@ -148,6 +148,42 @@ func TestWhoWaitsForNATSMayLeave(t *testing.T) {
 	}
 }
 
+// Clients that have reset their connections take memory while they wait for NATS, so they still count.
+//
+// Rules: P-72, P-74
+func TestWhoWaitsForNATSCounts(t *testing.T) {
+	const places, closing = 40, 32
+	nats, opts := runNATS(t), options()
+	opts.MaxConns, opts.Admin, opts.Cluster.Grace = places, "127.0.0.1:0", time.Hour
+	addrs := startNode(t, nats.ClientURL(), "test", "one", opts)
+	reset := func(p *peer) {
+		p.SetLinger(0)
+		p.Close()
+	}
+	for range 2 * places { // each place comes back
+		reset(join(t, addrs["chat"]))
+	}
+	var ghosts []*peer
+	for range places {
+		ghosts = append(ghosts, join(t, addrs["chat"]))
+	}
+	nats.Shutdown()
+	for _, ghost := range ghosts {
+		ghost.expect("async\nmsg hello", "modeok")
+		reset(ghost)
+	}
+	await(t, "the end of all sessions", func() bool {
+		_, text := get(t, addrs["admin"], "/metrics")
+		return strings.Contains(text, `parley_connections{service="chat"} 0`)
+	})
+	for range closing {
+		dial(t, addrs["chat"])
+	}
+	if line := dial(t, addrs["chat"]).line(); line != "cmderr server full" {
+		t.Errorf("got %q", line)
+	}
+}
+
 // Like a single server, a node has only a share of its memory limit for the newest messages. It
 // reads older ones from NATS.
 //

@@ -59,8 +59,12 @@ func (m *member) Closing() {
 	m.part()
 }
 
-// Closed implements [loop.Peer].
-func (m *member) Closed() { m.end(m) }
+// Closed implements [loop.Peer]. A member that waits for the cluster keeps its place. Otherwise
+// clients that send a line and reset would pile up without a limit while NATS fails (P-74).
+func (m *member) Closed() {
+	m.AfterDeparture(m.leave)
+	m.end(m)
+}
 
 // congested is [session.Options.Congested]. If it reports true, a sender is blocked.
 func (s *Server) congested() bool {
@@ -94,7 +98,12 @@ func (a *adder) Receive(now time.Time, b []byte) {
 
 func (*adder) Name() string { return "" }
 func (a *adder) Closing()   { a.part() }
-func (a *adder) Closed()    { a.end(a) }
+
+// Closed implements [loop.Peer].
+func (a *adder) Closed() {
+	a.leave()
+	a.end(a)
+}
 
 // Stop ends the session in order because the server stops.
 func (a *adder) Stop() {
@@ -198,10 +207,9 @@ func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 	}
 }
 
-// end releases the resources of a closed connection.
+// end releases the resources of a closed connection, except its place.
 func (v *visit) end(of peer) {
 	s := v.svc.server
-	v.leave()
 	v.svc.connected.Add(-1)
 	if v.logged {
 		s.log.Info("session ended", "service", v.svc.name, "session", v.id, "remote", v.remote.String(),
