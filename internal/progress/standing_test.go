@@ -187,6 +187,14 @@ func TestStepsThatNoCheckSees(t *testing.T) {
 	s.check(conform.Server, 6, "✓✓✓???·", "Nothing is broken.", "Step 7: try it with two clients")
 }
 
+// The assignment's step 15 lets a client leave.
+func TestSendingToOneWhoLeft(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 14, `print("Sending failed:", error)`, "raise")
+	s.check(conform.Server, 15, "others-go-on")
+}
+
 func TestStepsThatAreOff(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")

@@ -77,6 +77,27 @@ var steps = []*conform.Check{
 			}
 		},
 	},
+	{
+		ID: "others-go-on", Rule: proto.P11, Phase: conform.Last, Step: answersFrom - 1, Until: answersFrom - 1, Points: 1,
+		Title:      "After one of three clients has left, the other two can still chat",
+		Hint:       "Sending to a client that has left fails. Catch that error for each recipient, and go on with the next one.",
+		Needs:      []string{"msg-reaches-others"},
+		TestServer: othersGoOn,
+	},
+}
+
+// othersGoOn sends several messages, because the first write to a closed connection can succeed.
+func othersGoOn(t *conform.ServerT) {
+	peers := room(t, "carol", "alice", "bob")
+	carol, alice, bob := peers[0], peers[1], peers[2]
+	alice.Ignore()
+	bob.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) }) // a notice about carol
+	carol.Close()
+	for _, words := range []string{"carol has left", "are you there?", "still there?"} {
+		t.Pause(conform.Silence)
+		alice.Send("msg " + t.Text(words))
+		bob.Expect(publicMessage(t.Text(words)))
+	}
 }
 
 func twoAtOnce(t *conform.ServerT) {
