@@ -90,6 +90,8 @@ func TestLogWithoutRoom(t *testing.T) {
 	tb.waitText("line 0")
 	tb.run(`document.querySelector("#log").style.height = "0"`)
 	tb.do(twoFrames)
-	c.lines(1, 4)
-	tb.wait(`document.title === "(3) parley"`)
+	c.lines(1, 61)
+	tb.wait(`document.title === "(60) parley"`)
+	tb.run(`document.querySelector("#log").style.height = ""`)
+	tb.wait(`!document.querySelector("#latest").hidden && document.title === "(60) parley"`)
 }

@@ -150,6 +150,7 @@ export class LogView {
     if (this.#scroll.following) this.#position = null;
     this.#restorePosition();
     this.#follow();
+    if (!this.#inSight) this.#chat.onchange(); // without room, the log has drawn nothing
   }
 
   #scrolled() {
@@ -183,9 +184,9 @@ export class LogView {
   }
 
   draw() {
-    // A narrow window shows another area. Without heights, the log could not stop at the first new message.
-    this.#inSight &&= this.#box.clientHeight > 0;
-    if (this.#box.clientHeight === 0) return;
+    // A narrow window shows another area, or a keyboard leaves no room. Then the log could not stop at the first new message.
+    this.#inSight &&= this.#box.clientHeight > minHeight;
+    if (this.#box.clientHeight <= minHeight) return;
     const c = this.#chat.conversation(this.#chat.current);
     const switched = c !== this.#conversation;
     if (!switched) this.#scroll.check();

@@ -78,7 +78,7 @@ export class Scroll {
           this.following = false;
           scrolled();
         }
-        released(dragged, dragged || this.#moved);
+        released(dragged, this.#moved);
       });
     }
   }
