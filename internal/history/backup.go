@@ -250,10 +250,8 @@ func (l *Log) backUpNow() error {
 
 // accountedFor reports whether a file has the message ?1, or has removed it on purpose. ?2 is the
 // number of erasures while it still had it, and ?3 the number of messages that it retains, or 0.
-// ?4 says that the message is from the future, where [tooOld] removes it at any age.
 const accountedFor = `SELECT EXISTS (SELECT 1 FROM message WHERE id = ?1)
 	OR erasures > ?2 AND lost < ?1
-	OR ?4 AND lost >= ?1
 	OR ?3 > 0 AND ?3 <= (SELECT count(*) FROM message WHERE id > ?1) FROM state`
 
 // preserveBackup renames the backup for good if the history lacks its newest message. Then the history
@@ -269,8 +267,7 @@ func (l *Log) preserveBackup() error {
 		return nil
 	}
 	var ok bool
-	ageless := retention.For > 0 && at > l.now().Add(MaxAhead).UnixMilli()
-	if err := l.file.read.QueryRowContext(l.life, accountedFor, id, erasures, retention.Lines, ageless).Scan(&ok); ok || err != nil {
+	if err := l.file.read.QueryRowContext(l.life, accountedFor, id, erasures, retention.Lines).Scan(&ok); ok || err != nil {
 		return err
 	}
 	name := fmt.Sprint(l.opts.Backup, ".until-", id)

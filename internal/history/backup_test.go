@@ -236,35 +236,6 @@ func TestKilledBackupsDoNotPileUp(t *testing.T) {
 	}
 }
 
-// Retention also removes messages from the future. The history has not lost those.
-func TestBackupOfAPrunedFutureGoes(t *testing.T) {
-	file, backup, log := stored(t, "too early"), newFile(t), make(firstLines, 10)
-	_, err := history.Backup(t.Context(), file, backup)
-	must(t, err)
-	now := noon.AddDate(-14, 0, 0)
-	opts := history.Options{File: file, Retention: history.Retention{For: time.Hour}, Now: func() time.Time { return now }}
-	h, err := history.Open(opts)
-	must(t, err)
-	_, saved := h.Store([]byte("msg bob on time\n"), 1)
-	saved.Stored()
-	h.Close(t.Context())
-
-	now = now.Add(2 * time.Hour)
-	h, err = history.Open(opts)
-	must(t, err)
-	h.Prune()
-	h.Close(t.Context())
-
-	opts.Backup, opts.BackupEvery, opts.Log = backup, time.Millisecond, slog.New(slog.NewTextHandler(log, nil))
-	h, err = history.Open(opts)
-	must(t, err)
-	log.await(t, "backed up")
-	h.Close(t.Context())
-	if copies, _ := filepath.Glob(backup + ".until-*"); len(copies) > 0 {
-		t.Errorf("removed messages stay in %q", copies)
-	}
-}
-
 // If a history is lost and nobody notices, regular backups must not replace its last copies.
 // Messages that were removed on purpose must not stay in a copy, though.
 func TestBackupOfALostHistoryStays(t *testing.T) {

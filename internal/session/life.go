@@ -109,9 +109,6 @@ func (l *Life) Dropped() bool { return l.out.dropped }
 // Leaving reports whether the peer's last line has taken effect (P-10).
 func (l *Life) Leaving() bool { return l.leaving }
 
-// Left reports whether the membership has ended. In a cluster, that can be after the session's end.
-func (l *Life) Left() bool { return l.left }
-
 // Lines returns the number of lines from the peer.
 func (l *Life) Lines() int { return l.handled }
 
