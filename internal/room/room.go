@@ -149,10 +149,10 @@ func (m *Member) Closing() {
 	m.Release()
 }
 
-// AfterDeparture calls release when the membership has ended, or at once if it has. Until then, a
-// cluster holds the member of a closed connection, with its name and its last request.
+// AfterDeparture calls release at once, unless a cluster still owes the reply to a request. That may
+// take long, and release is then called when the membership has ended. The session must have ended.
 func (m *Member) AfterDeparture(release func()) {
-	if m.Left() {
+	if m.away <= 1 { // that one is for its departure
 		release()
 		return
 	}

@@ -144,7 +144,7 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 
 // overstay counts a closed connection that still uses the kernel's memory. That may last long, so
 // half of maxClosing is reserved for others. Beyond that it takes a place, even if the server is full.
-// It returns nil if ip is above its own limit already; the connection itself may still count there.
+// It returns nil if ip has twice its limit already. Each connection may count twice while it closes.
 func (g *gate) overstay(ip netip.Addr) *place {
 	p := &place{gate: g, ip: ip}
 	if p.partBelow(maxClosing / 2) {
@@ -152,7 +152,7 @@ func (g *gate) overstay(ip netip.Addr) *place {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if most := g.rules.MaxConnsPerIP; most > 0 && g.byIP[access.Source(ip)] > most && !g.rules.exempt.Contains(ip) {
+	if most := g.rules.MaxConnsPerIP; most > 0 && g.byIP[access.Source(ip)] >= 2*most && !g.rules.exempt.Contains(ip) {
 		return nil
 	}
 	p.take()

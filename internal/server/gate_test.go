@@ -96,7 +96,7 @@ func TestTailsKeepTheLimitOfAnAddress(t *testing.T) {
 	for range 2 * maxClosing {
 		g.overstay(ip)
 	}
-	if g.open != 6 {
+	if g.open != 10 {
 		t.Errorf("the address has %d places", g.open)
 	}
 }

@@ -193,7 +193,9 @@ func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 	}
 	at := g.overstay(ip)
 	if at == nil {
-		tail.Drop()
+		if s.accepting.Err() == nil { // a stop leaves all tails to the kernel
+			tail.Drop()
+		}
 		tail.Close()
 		return
 	}
