@@ -206,7 +206,7 @@ func (l Limits) validate() error {
 	case min(l.Build, l.Time) < time.Millisecond:
 		return errors.New(`limits: build and time need a unit, such as "90s"`)
 	case min(l.Memory, l.Disk) < 64<<10:
-		return errors.New(`limits: memory and disk need a unit, such as "512MiB"`)
+		return errors.New(`limits: memory and disk must be 64KiB or more, and need a unit, such as "512MiB"`)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func Unprotected(ctx context.Context, opts *Options) error {
 	if err := os.Chmod(work, 0o711); err != nil {
 		return err
 	}
-	outcome, err := opts.judge(ctx, &Job{Work: work, Limits: opts.Course.Limits, Sandbox: opts.Sandbox, SeparateUser: opts.SeparateUser, Read: opts.Read})
+	outcome, err := opts.judge(ctx, &Job{Work: work, Limits: course.Default().Limits, Sandbox: opts.Sandbox, SeparateUser: opts.SeparateUser, Read: opts.Read})
 	if err == nil && outcome.Problem != "" {
 		err = errors.New(outcome.Problem)
 	}
