@@ -75,9 +75,12 @@ func (t *ClientT) awaitMenu() {
 	t.Await(reaction, t.rig.Reacted)
 	prompt := t.firstMenu[strings.LastIndexByte(t.firstMenu, '\n')+1:]
 	prompts := func() bool { // a thread that reads may print after the prompt
-		return t.promptless || isUnfinished(t.Screen()) || strings.Contains("\n"+t.Screen()[t.typedAt:], "\n"+prompt)
+		fresh := t.Screen()[t.typedAt:]
+		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt)
+		return shown || t.promptless || isUnfinished(t.Screen())
 	}
 	t.awaitPrompt(pause, prompts)
+	t.prefixed = t.prefixed || !prompts()
 	t.promptless = t.promptless || !prompts()
 }
 

@@ -26,7 +26,7 @@ func isLandmark(c *conform.Check) bool { return slices.Contains(landmarks, c.ID)
 
 // isUnseen reports whether a step changes nothing that a peer can prove.
 func (p *Program) isUnseen(step int) bool {
-	return p.Part == conform.Server && slices.Contains([]int{2, 4, 5, 6, 7, 8, 9, 10, 12, 15}, step)
+	return p.Part == conform.Server && slices.Contains([]int{2, 4, 5, 6, 7, 8, 9, 10, 12}, step)
 }
 
 // glance returns the options of a run whose result a patient one will confirm.

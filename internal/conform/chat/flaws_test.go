@@ -96,6 +96,16 @@ func TestSlipFailsOneCheck(t *testing.T) {
 	}
 }
 
+// The excuse for private messages must not hide the same slip in public ones.
+func TestNumberIsAlwaysMissing(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "always-without-number"), Only: []string{"msg-answered", "msg-count", "privmsg-delivered"}}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if (r.Status == conform.Failed) != (r.Check.ID == "msg-answered") {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
 // A stranger may join while the checker's silent client is not in the list yet.
 func TestStrangerIsNotTheSilentClient(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}

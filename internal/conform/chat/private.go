@@ -140,6 +140,10 @@ func privmsgDelivered(t *conform.ServerT) {
 		if got != "msgok" {
 			return ""
 		}
+		alice.TrySend("msg " + t.Text("for all") + "\n")
+		if line, _ := alice.Line(t.Timeout()); line == "msgok" {
+			return "" // public messages lack the number too: msg-answered covers that
+		}
 		return overlookNoNumber(t)
 	}).IfMissing(func(string) string {
 		alice.TrySend("msg " + t.Text("for all") + "\n" + t.Fence().Command + "\n")

@@ -79,7 +79,7 @@ var steps = []*conform.Check{
 	},
 	{
 		ID: "others-go-on", Rule: proto.P11, Phase: conform.Last, Step: answersFrom - 1, Until: answersFrom - 1, Points: 1,
-		Title:      "After one of three clients has left, the other two can still chat",
+		Title:      "After some clients have left, the others can still chat",
 		Hint:       "Sending to a client that has left fails. Catch that error for each recipient, and go on with the next one.",
 		Needs:      []string{"msg-reaches-others"},
 		TestServer: othersGoOn,
@@ -87,16 +87,26 @@ var steps = []*conform.Check{
 }
 
 // othersGoOn sends several messages, because the first write to a closed connection can succeed.
+// Every second client leaves, so that the order of the server's collection does not matter.
 func othersGoOn(t *conform.ServerT) {
-	peers := room(t, "carol", "alice", "bob")
-	carol, alice, bob := peers[0], peers[1], peers[2]
+	peers := room(t, "carol", "bob", "dave", "bea", "erin", "ben", "fred", "bill", "gina", "alice")
+	alice := peers[len(peers)-1]
 	alice.Ignore()
-	bob.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) }) // a notice about carol
-	carol.Close()
-	for _, words := range []string{"carol has left", "are you there?", "still there?"} {
+	var stay []*conform.Peer
+	for i, p := range peers[:len(peers)-1] {
+		if i%2 == 0 {
+			p.Close()
+			continue
+		}
+		p.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) })
+		stay = append(stay, p)
+	}
+	for _, words := range []string{"some have left", "are you there?", "still there?"} {
 		t.Pause(conform.Silence)
 		alice.Send("msg " + t.Text(words))
-		bob.Expect(publicMessage(t.Text(words)))
+		for _, p := range stay {
+			p.Expect(publicMessage(t.Text(words)))
+		}
 	}
 }
 

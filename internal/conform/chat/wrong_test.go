@@ -332,6 +332,9 @@ func (w *wrong) say(g *guest, text string) string {
 	case w.flaw == "counts-one":
 		return "msgok 1"
 	}
+	if w.flaw == "always-without-number" {
+		return "msgok"
+	}
 	return fmt.Sprintf("msgok %d", n)
 }
 
@@ -394,7 +397,7 @@ func (w *wrong) whisper(g *guest, argument string) string {
 		return "msgerr incorrect recipient"
 	}
 	w.deliver(to, "privmsg "+g.name+" "+text)
-	if w.flaw == "private-without-number" {
+	if strings.HasSuffix(w.flaw, "without-number") {
 		return "msgok"
 	}
 	return "msgok 1"
