@@ -45,7 +45,7 @@ export class Scroll {
    * @param {HTMLElement} box
    * @param {object} listener
    * @param {(dragged: boolean, moved: boolean) => void} listener.released is called when the user no longer holds the scroll bar
-   * @param {() => void} [listener.scrolled] is called after the user has scrolled
+   * @param {() => void} [listener.scrolled] is called after the user has scrolled, or pressed the scroll bar
    * @param {() => void} [listener.resized] is called after the layout has changed, and calls follow
    * @param {() => boolean} [listener.hasEnd] does the box contain the end of the content?
    */
@@ -65,7 +65,9 @@ export class Scroll {
       this.#steered(false);
       this.#pressedAt = clientY;
       this.#moved = false;
-      if (target === box && button === 0) this.held = true;
+      if (target !== box || button !== 0) return;
+      this.held = true;
+      scrolled(); // content that comes before the next frame is not seen either
     });
     // If a context menu takes the release, the next move shows it.
     for (const type of /** @type {const} */ (["pointerup", "pointercancel", "pointermove"])) {
