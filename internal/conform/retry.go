@@ -75,6 +75,10 @@ func (r *run) repeat(first *Result) Result {
 		r.host.replace(start)
 	}
 	alone := r.attempt(first.Check, first.Check.ID+" alone")
+	// Most checks need the vital one, and the clients of earlier checks may still have been leaving.
+	if first.Check.Vital && r.opts.Server == nil && alone.isUnexplained() && !r.isOver() {
+		alone = r.attempt(first.Check, first.Check.ID+" alone again")
+	}
 	if alone.Status == Failed {
 		r.repeats -= alone.Took
 	}

@@ -146,6 +146,22 @@ func TestServerStumblesOnce(t *testing.T) {
 	}
 }
 
+// The same race may fail the vital check among others, and again while their clients leave.
+func TestVitalCheckStumblesTwice(t *testing.T) {
+	var asked atomic.Int32
+	address := serve(t, func(line string) string {
+		if line == "alone?" && asked.Add(1) > 2 {
+			return "yes\n"
+		}
+		return "cmderr command not supported\n"
+	})
+	vital := asksAlone("vital")
+	vital.Vital = true
+	if r := run(t, address, vital).Results[0]; r.Status != conform.Remark {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // An answer after a pause of the whole server looks like proof of a cause, so it needs a second look.
 func TestOnePauseProvesNoCause(t *testing.T) {
 	for pauses, want := range map[int]conform.Status{1: conform.Remark, 2: conform.Failed} {
