@@ -16,7 +16,7 @@ func rngFor(seed uint64, stream string) *rand.Rand {
 const (
 	letters = "bcdfghjkmnpqrstvwxyz" // no vowels, so no words by accident
 	digits  = "23456789"
-	ends    = "fqwz" // in no word of the protocol, so strip("msg ") leaves them
+	ends    = "fqwz" // in no command, so strip("msg ") leaves them
 )
 
 // newToken returns a word that only one check of one run uses: a letter, five letters and
