@@ -2,10 +2,14 @@ package screen
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
+
+	"parley/client"
+	"parley/internal/chat/uplink"
 )
 
 func TestCommandHidesNoNewMessage(t *testing.T) {
@@ -67,4 +71,21 @@ func TestWireFollowsAfterResize(t *testing.T) {
 		}
 	}
 	m.shows(t, "line 59")
+}
+
+func TestMessagesOfAnOutageAreNew(t *testing.T) {
+	for _, size := range []int{1, 7, 100} {
+		m := online(80, 12)
+		m.hearLines(0, 20)
+		events := batch{uplink.Status{State: uplink.Connecting}}
+		for i := 20; i < 60; i++ {
+			events = append(events, client.Message{Sender: "bob", Text: fmt.Sprintf("line %d of the outage", i)})
+		}
+		for part := range slices.Chunk(append(events, m.Status), size) {
+			m.Update(part)
+		}
+		m.shows(t, "line 59 ")
+		m.keys("^t")
+		m.shows(t, "new.*\n.*line 20 ")
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"parley/internal/chat"
+	"parley/internal/chat/uplink"
 )
 
 // mode says where keys go.
@@ -91,7 +92,9 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	case batch:
 		for _, event := range msg {
 			m.wire.handle(event)
-			m.Handle(event)
+			if m.Handle(event); m.catchingUp() { // that may end within this batch
+				m.markBehind()
+			}
 		}
 		if m.Ring() {
 			cmd = tea.Raw("\a")
@@ -158,15 +161,25 @@ func (m *model) adapt(msg tea.Msg) {
 	m.theme, m.drawn = newTheme(m.profile, m.opts.Background), nil
 }
 
-// markRead counts visible entries as read, and marks where the user falls behind.
+// catchingUp reports whether new public messages are those of an outage, which come too fast to read.
+func (m *model) catchingUp() bool {
+	return m.Status.State == uplink.Connecting && m.Current.Partner == chat.Everyone
+}
+
+// markRead counts visible entries as read.
 func (m *model) markRead() {
-	if !m.away && m.chatWidth > 0 {
+	if !m.away && m.chatWidth > 0 && !m.catchingUp() {
 		_, seen := m.Current.Span()
 		if m.tab().held {
 			_, seen = m.tab().visible()
 		}
 		m.Current.See(seen)
 	}
+	m.markBehind()
+}
+
+// markBehind marks where the user falls behind.
+func (m *model) markBehind() {
 	for _, conv := range m.Conversations {
 		t := m.tabOf(conv)
 		if conv.Unread > 0 && !t.behind {
