@@ -177,6 +177,7 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"blocks-everybody", "spam-block-is-for-one", conform.DialectCourse, "msgerr spam"},
 		{"counts-for-ever", "spam-steady-talk", conform.DialectCourse, "msgerr spam"},
 		{"blocks-commands", "spam-commands-during-block", conform.DialectParley, `the usual answer to "help\n"`},
+		{"strips-letters", "name-whole", conform.DialectCourse, "lstrip"},
 		{"login-lifts", "spam-login-lifts-nothing", conform.DialectParley, `msgok`},
 		{"login-resets-the-count", "spam-login-lifts-nothing", conform.DialectParley, `it was "msgok`},
 		{"blocks-once", "spam-block-ends", conform.DialectParley, `it was "msgok`},

@@ -314,10 +314,14 @@ func nameOwn(t *conform.ServerT) {
 
 func nameWhole(t *conform.ServerT) {
 	bob := t.Login("bob")
-	for i, name := range []string{bob.Name + "by", "big" + bob.Name, bob.Name[1:], bob.Name[:len(bob.Name)-1]} {
+	little := "lil" + bob.Name // it begins with letters of the command
+	for i, name := range []string{bob.Name + "by", "big" + bob.Name, bob.Name[1:], bob.Name[:len(bob.Name)-1], little} {
 		alice := t.Connect(fmt.Sprintf("alice%d", i+1))
 		alice.Send("login " + name)
 		alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
+			if got == inUse && name == little {
+				return "it seems to remove the first letters of a name if they are letters of `login`, as lstrip does"
+			}
 			if got == inUse {
 				return fmt.Sprintf("it takes %s for %s, but one only contains the other", conform.Quote(name), conform.Quote(bob.Name))
 			}

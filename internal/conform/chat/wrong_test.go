@@ -209,6 +209,8 @@ func (w *wrong) answer(g *guest, line string) string {
 		return "joke There are 10 kinds of people."
 	case command == "users":
 		return w.users()
+	case command == "login" && w.flaw == "strips-letters":
+		return w.login(g, strings.TrimLeft(line, "login "))
 	case command == "login":
 		return w.login(g, argument)
 	case command == "msg" && argument != "":
