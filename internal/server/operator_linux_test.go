@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -66,6 +67,9 @@ func TestBanEndsATrickle(t *testing.T) {
 			part := make([]byte, messages*size/reads)
 			for i, tick := 0, time.Tick(100*time.Millisecond); i < reads; i++ {
 				if _, err := io.ReadFull(conn, part); err != nil {
+					if i <= 5 || errors.Is(err, os.ErrDeadlineExceeded) {
+						t.Errorf("the ban has not caused the end of read %d: %v", i, err)
+					}
 					return
 				}
 				if <-tick; i == 5 {
