@@ -89,3 +89,26 @@ func TestMessagesOfAnOutageAreNew(t *testing.T) {
 		m.shows(t, "new.*\n.*line 20 ")
 	}
 }
+
+func TestMessagesThatWereNeverShownAreNew(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after string
+		atOnce        int
+	}{
+		"an inbox":           {"", "", 40},
+		"behind the palette": {"?", "<esc>", 1},
+		"behind hints":       {"/", "<back>", 1},
+		"an empty input":     {"<pgup>", "<enter>", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := online(60, 10)
+			m.hearLines(0, 20)
+			m.keys(c.before)
+			for i := 20; i < 60; i += c.atOnce {
+				m.hearLines(i, i+c.atOnce)
+			}
+			m.keys(c.after + "^t")
+			m.shows(t, `new.*\n.*line (1\d|20) `)
+		})
+	}
+}

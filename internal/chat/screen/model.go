@@ -166,9 +166,17 @@ func (m *model) catchingUp() bool {
 	return m.Status.State == uplink.Connecting && m.Current.Partner == chat.Everyone
 }
 
+// covered reports whether the newest rows of the conversation are out of sight.
+func (m *model) covered() bool {
+	return m.chatWidth == 0 || m.mode == choosing || m.mode == confirming || m.hintsHeight() >= m.bodyHeight
+}
+
 // markRead counts visible entries as read.
 func (m *model) markRead() {
-	if !m.away && m.chatWidth > 0 && !m.catchingUp() {
+	if !m.away && !m.covered() && !m.catchingUp() {
+		if m.Current.Unread > 0 && m.Current.Read < m.tab().start().item { // more have come than fit
+			m.markBehind()
+		}
 		_, seen := m.Current.Span()
 		if m.tab().held {
 			_, seen = m.tab().visible()
