@@ -111,7 +111,7 @@ func TestBadBans(t *testing.T) {
 }
 
 func TestReadTokens(t *testing.T) {
-	got, err := ReadTokens(write(t, "# autumn\r\nopen-sesame-0123\r\n\nopen-sesame-4567"))
+	got, err := ReadTokens(write(t, "\ufeff# autumn\r\nopen-sesame-0123\r\n\nopen-sesame-4567"))
 	if !slices.Equal(got, []string{"open-sesame-0123", "open-sesame-4567"}) {
 		t.Errorf("got %q, %v", got, err)
 	}

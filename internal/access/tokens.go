@@ -18,7 +18,7 @@ func ReadTokens(file string) (tokens []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for i, line := range strings.Split(string(text), "\n") {
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") { // Notepad may add a byte order mark
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 		case tokenForm.MatchString(line):

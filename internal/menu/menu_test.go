@@ -89,14 +89,16 @@ func TestLastLine(t *testing.T) {
 	}
 }
 
-// TestCRLF removes the CR from the text.
+// TestCRLF removes what Windows adds to a text: a byte order mark, and CR.
 func TestCRLF(t *testing.T) {
 	p := &peer{t: t, connections: connections("connect\n> sync\n< modeok\n> msg hi\n< msgok 0\n")}
-	in := strings.NewReader("1\r\n4\r\nhi\r\n9\r\n")
+	in := strings.NewReader("\ufeff1\r\n4\r\nhi\r\n9\r\n")
 	if err := menu.Run(t.Context(), in, io.Discard, menu.Options{Dial: p.dial}); err != nil {
 		t.Error(err)
 	}
-	p.playing.Wait()
+	if p.playing.Wait(); len(p.connections) > 0 {
+		t.Error("it has not connected")
+	}
 }
 
 // TestReset reports a connection that was reset.

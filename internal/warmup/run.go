@@ -154,7 +154,7 @@ func scan(ctx context.Context, in io.Reader, lines chan<- string) error {
 	s.Buffer(nil, proto.MaxLine+len("\r\n"))
 	for s.Scan() {
 		select {
-		case lines <- s.Text():
+		case lines <- strings.TrimPrefix(s.Text(), "\ufeff"): // Windows may begin a file with a byte order mark
 		case <-ctx.Done():
 			return nil
 		}

@@ -34,7 +34,7 @@ func TestRun(t *testing.T) {
 		"an argument is no sum":   {exprs: []string{"2+3", "bla", "40+2"}, out: "5\nerror\n42\n", noSums: "1 of 3 "},
 		"an empty argument":       {exprs: []string{""}, out: "error\n", noSums: "1 of 1 "},
 		"input":                   {in: "2+3\n40+2\n", out: "5\n42\n"},
-		"input of another system": {in: "2+3\r\n40+2\r\n", out: "5\n42\n"},
+		"input of another system": {in: "\ufeff2+3\r\n40+2\r\n", out: "5\n42\n"},
 		"input that does not end": {in: "2+3\n40+2", out: "5\n42\n"},
 		"no input":                {},
 		"an empty line":           {in: "\n2+3\n", out: "error\n5\n", noSums: "1 of 2 "},
