@@ -1,6 +1,14 @@
 // Settings and drafts that survive a reload. If the browser does not store them, the page
 // has them until it is closed.
 
+/**
+ * Returns the name of a value in the browser. A proxy may have several chats under one host, each at a path.
+ * @param {string} key
+ */
+function nameOf(key) {
+  return `parley${location.pathname.replace(/\/[^/]*$/, "")} ${key}`;
+}
+
 /** @param {() => Storage} storage */
 function store(storage) {
   /** Values that the browser does not store. @type {Map<string, string>} */
@@ -9,7 +17,7 @@ function store(storage) {
     /** @param {string} key */
     get(key) {
       try {
-        return fallback.get(key) ?? storage().getItem(`parley ${key}`) ?? "";
+        return fallback.get(key) ?? storage().getItem(nameOf(key)) ?? "";
       } catch {
         return "";
       }
@@ -21,8 +29,8 @@ function store(storage) {
     set(key, value) {
       fallback.delete(key);
       try {
-        if (value) storage().setItem(`parley ${key}`, value);
-        else storage().removeItem(`parley ${key}`);
+        if (value) storage().setItem(nameOf(key), value);
+        else storage().removeItem(nameOf(key));
       } catch {
         fallback.set(key, value);
       }

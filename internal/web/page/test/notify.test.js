@@ -12,6 +12,7 @@ test("a mention takes no notification away from private messages", async () => {
     isSecureContext: true,
     HTMLElement: Object,
     addEventListener() {},
+    location: { pathname: "/" },
     localStorage: { getItem: () => "yes" },
     document: { hasFocus: () => false, getElementById: () => ({ addEventListener() {} }) },
     Notification: class {
