@@ -73,10 +73,16 @@ func (t *ClientT) awaitMenu() {
 		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
 	}
 	t.Await(reaction, t.rig.Reacted)
+	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
+		asks := func() bool { return isUnfinished(t.Screen()) }
+		if t.awaitPrompt(pause, asks); !asks() {
+			t.run.promptless.Store(true)
+		}
+	}
 	prompt := t.firstMenu[strings.LastIndexByte(t.firstMenu, '\n')+1:]
 	prompts := func() bool { // a thread that reads may print after the prompt
 		fresh := t.Screen()[t.typedAt:]
-		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt)
+		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt[max(0, len(prompt)-2):])
 		return shown || t.promptless || isUnfinished(t.Screen())
 	}
 	t.awaitPrompt(pause, prompts)

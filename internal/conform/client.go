@@ -26,7 +26,8 @@ type ClientT struct {
 	typedAt   int    // the length of its screen at the last key
 	// promptless says that its prompt has failed to come. To wait before each choice would take minutes.
 	promptless bool
-	// prefixed says that its prompt has failed to begin a line. It may have grown, as from "> " to "chat> ".
+	// prefixed says that its prompt has failed to begin a line. It may have changed, as from "offline> " to
+	// "online> ", so only its end counts.
 	prefixed bool
 }
 

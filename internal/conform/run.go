@@ -89,6 +89,8 @@ type run struct {
 	fence    atomic.Pointer[Fence]
 	eof      eofWatch
 
+	promptless atomic.Bool // a client's first menu has ended with a line feed, so later starts do not wait
+
 	mu      sync.Mutex // guards all below
 	results map[string]Result
 	running []*T   // the checks that run now

@@ -106,6 +106,16 @@ func TestNumberIsAlwaysMissing(t *testing.T) {
 	}
 }
 
+// A server that has just started may be slow to add clients. Before step 16, no answer shows that.
+func TestLateMembersWithoutAnswers(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "stranger"), Step: 15, Only: []string{"msg-reaches-others"}}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if r.Status == conform.Failed {
+			t.Errorf("%s: %s", r.Check.ID, r.Message)
+		}
+	}
+}
+
 // A stranger may join while the checker's silent client is not in the list yet.
 func TestStrangerIsNotTheSilentClient(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}

@@ -182,7 +182,7 @@ func lineEnd(t *conform.ServerT) {
 		lines = alice.LineEnd()
 	}
 	bob := t.Dial("bob")
-	t.Pause(conform.Silence)
+	awaitMembers(t, 2)
 	alice.Send("msg " + t.Text("hello"))
 	alice.Ignore()
 	lines = append(lines, bob.LineEnd()...)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
 	"parley/internal/conform"
 )
@@ -33,9 +34,15 @@ func room(t *conform.ServerT, who ...string) []*conform.Peer {
 		peers[i] = t.Connect(name)
 	}
 	if t.Step() < answersFrom {
-		t.Pause(conform.Silence) // the server cannot answer yet whether it knows them
+		awaitMembers(t, len(peers))
 	}
 	return peers
+}
+
+// awaitMembers gives the server time to add n clients, if no answer can show that. A JVM is slow for
+// its first one.
+func awaitMembers(t *conform.ServerT, n int) {
+	t.Pause(4*conform.Silence + time.Duration(n)*conform.Silence/2)
 }
 
 // members connects these clients and logs them in.

@@ -57,6 +57,7 @@ func nobodyListens(t *conform.ClientT) {
 		t.Sees("Does it show an error about the connection?", "to show an error about the connection")
 	}
 	t.Returns(from, prompt)
+	whenSettled(t) // the error may come after the menu
 	failed := t.Screen()[from:]
 	t.ListenAgain()
 	t.Note("Now the server is running.")

@@ -72,6 +72,36 @@ func TestAnswerRacesTheMenu(t *testing.T) {
 	nodePasses(t, racing, "client-modeok", "client-login-refused")
 }
 
+// eventful does not wait for its connection. Its prompt shows the state, and it pauses after a command.
+const eventful = `
+const [host, port] = process.argv.slice(1);
+const readline = require('readline/promises');
+const keys = readline.createInterface({input: process.stdin, output: process.stdout});
+let socket;
+(async () => {
+	for (;;) {
+		const choice = await keys.question(socket ? 'online> ' : 'offline> ');
+		if (choice == '1') {
+			socket = require('net').connect(port, host, () => console.log('Connected'));
+			socket.on('error', () => setTimeout(() => socket = void console.log('No server'), 40));
+			readline.createInterface({input: socket}).on('error', () => {}).on('line', console.log);
+		} else if (choice == '3') {
+			socket.write('login ' + await keys.question('Name: ') + '\n');
+			await require('timers/promises').setTimeout(400);
+		}
+	}
+})();`
+
+func TestPromptChanges(t *testing.T) { nodePasses(t, eventful, "client-login-refused") }
+
+func TestErrorAfterThePrompt(t *testing.T) {
+	nodePasses(t, strings.Replace(eventful, "offline", "online", 1), "client-nobody-listens")
+}
+
+func TestWelcomeBeforeAPause(t *testing.T) {
+	nodePasses(t, "console.log('Welcome');"+busy, "client-connect")
+}
+
 func nodePasses(t *testing.T, script string, checks ...string) {
 	t.Helper()
 	if _, err := exec.LookPath("node"); err != nil {
