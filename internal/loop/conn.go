@@ -83,7 +83,7 @@ func (c *Conn) Hear() {
 }
 
 // InTurn queues a function that gives c a long answer. Each round runs only a few of them, oldest
-// first, so other commands pass them. It runs even if c is closed by then. Only the loop's
+// first, so other commands pass them. If c is closed by then, it may or may not run. Only the loop's
 // goroutine may call InTurn.
 func (c *Conn) InTurn(answer func()) {
 	c.loop.long = append(c.loop.long, longAnswer{c, answer})
@@ -265,6 +265,7 @@ func (c *Conn) tryAgain() {
 
 func (c *Conn) close() {
 	c.closed = true
+	c.loop.closes++
 	c.loop.timers.set(c, time.Time{})
 	if !c.ended {
 		c.peer.Closing()

@@ -13,6 +13,7 @@ package loop
 
 import (
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -84,6 +85,8 @@ const (
 	// lagCheck is the time between two looks at guests that lag. A socket that becomes full causes
 	// no event.
 	lagCheck = time.Millisecond
+	// maxClosed is how many closed connections may stay in the queues.
+	maxClosed = 128
 )
 
 // Loop is one goroutine and the connections that it owns. Any goroutine may call the
@@ -108,6 +111,7 @@ type Loop struct {
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
 	visits int     // calls of Touch since the reading of this round began
+	closes int     // since the queues last had no closed connection
 	heard  int     // bytes of the public messages that took effect in this sweep
 	// brought is the size of the messages that did not come from a connection in this sweep, by
 	// their recipient.
@@ -205,6 +209,7 @@ func (l *Loop) Run() {
 		writes += l.writePrivate() // before write, which must see the end of a lag before the next begins
 		l.write(sweepStep + writes)
 		l.expire()
+		l.forgetClosed()
 		if !l.now.Before(l.check) {
 			l.check = l.now.Add(l.silence / checks)
 			l.poller.breakVanished(l.silence)
@@ -356,4 +361,18 @@ func (l *Loop) expire() {
 		c.peer.Timeout(l.now)
 		c.tend()
 	}
+}
+
+// forgetClosed removes closed connections from the queues, once they are many. They count nowhere,
+// and among thousands of members their turn can be a minute away (P-74).
+func (l *Loop) forgetClosed() {
+	if l.closes < maxClosed {
+		return
+	}
+	l.closes = 0
+	closed := func(c *Conn) bool { return c.closed }
+	clear(l.sweep[:l.swept])
+	l.sweep = l.sweep[:l.swept+len(slices.DeleteFunc(l.sweep[l.swept:], closed))]
+	l.dirty = slices.DeleteFunc(l.dirty, closed)
+	l.long = slices.DeleteFunc(l.long, func(a longAnswer) bool { return a.to.closed })
 }
