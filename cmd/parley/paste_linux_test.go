@@ -1,11 +1,15 @@
 package main
 
 import (
+	"bufio"
 	"context"
 	"os"
+	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/creack/pty"
 
 	"parley/client"
 )
@@ -247,4 +251,33 @@ func TestChatPlainShowsEmojiApart(t *testing.T) {
 	}
 	c.press("\r")
 	hears(t, bot, client.Message{Text: "👩\u200d💻 done"})
+}
+
+// A shell passes SIGHUP on only after the terminal has gone. This terminal sends none.
+func TestChatPlainPublishesNoDraftAtHangup(t *testing.T) {
+	t.Parallel()
+	address, _ := serveChat(t)
+	bot := joinBot(t, address)
+	window, tty, err := pty.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer window.Close()
+	defer tty.Close()
+	limited, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	program := exec.CommandContext(limited, "parley", "chat", "--plain", "alice@"+address)
+	program.Env, program.Stdin, program.Stdout = []string{"TERM=xterm"}, tty, tty
+	if err := program.Start(); err != nil {
+		t.Fatal(err)
+	}
+	tty.Close()
+	shown := bufio.NewReader(window)
+	shown.ReadString('*') // it has connected
+	window.WriteString("a draft#")
+	shown.ReadString('#')
+	window.Close()
+	program.Wait()
+	joinChat(t, "bob", address).press("hello\r")
+	hears(t, bot, client.Message{Text: "hello"})
 }

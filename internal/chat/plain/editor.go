@@ -63,7 +63,11 @@ func (l *leftEdge) Read(b []byte) (int, error) {
 	if l.asked.Swap(false) {
 		return copy(b, ansi.CursorPositionReport(1, 1)), nil
 	}
-	return l.in.Read(b)
+	n, err := l.in.Read(b)
+	if n == 0 && err != nil { // readline would take the end of the input for Enter, and send the draft
+		return copy(b, []byte{readline.CharInterrupt}), nil //nolint:nilerr // Ctrl+C ends the editor too
+	}
+	return n, err
 }
 
 // isEnd reports whether the input has ended in order: with Ctrl+D, Ctrl+C or its last line.
