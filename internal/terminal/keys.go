@@ -63,8 +63,9 @@ func (k *Keys) next() (string, error) {
 	}
 	var paste strings.Builder
 	for {
+		first := k.in.Buffered() == 0
 		switch key, err := k.key(); {
-		case err != nil, key == ctrlC && k.in.Buffered() == 0: // the way out if the end never comes
+		case err != nil, key == ctrlC && first && k.in.Buffered() == 0: // alone, it is the way out if the end never comes
 			return key, err
 		case key == ansi.BracketedPasteEnd:
 			return k.insert(Lines(paste.String())), nil

@@ -85,3 +85,11 @@ func TestUnmarked(t *testing.T) {
 		})
 	}
 }
+
+// IRC logs have this byte before each colour, and a read may end anywhere.
+func TestCtrlCAtTheEndOfAReadIsPasted(t *testing.T) {
+	in := io.MultiReader(strings.NewReader("\x1b[200~a\x03"), strings.NewReader("b\r9\r\x1b[201~"))
+	if got, err := io.ReadAll(terminal.NewKeys(in, terminal.OneLine)); string(got) != "ab 9" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
