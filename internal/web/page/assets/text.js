@@ -63,6 +63,8 @@ const ordinary = new RegExp(`(?:${emoji}|${letter}(?:${mark}){0,5})+|(.)`, "gsu"
 const maxUnusual = 20;
 /** A click shows this many more. Thousands at once would block the page for seconds. */
 const unusualPerClick = 1000;
+/** And at most as much as a line has by default. The time for the layout grows faster than the length. */
+const perClick = /^.{0,16384}/su;
 
 /**
  * Returns the beginning of a text that has few unusual characters.
@@ -104,7 +106,9 @@ export function visibleOf(texts, most = folded) {
  * @param {string} text
  * @param {number} visible its visible length before
  */
-export const unfolded = (text, visible) => visible + ordinaryPart(text.slice(visible), unusualPerClick).length;
+export function unfolded(text, visible) {
+  return visible + ordinaryPart(perClick.exec(text.slice(visible))?.[0] ?? "", unusualPerClick).length;
+}
 
 /**
  * Splits a text into strings of at most about 100 characters, between words if possible.

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { findCompletion, next } from "../assets/compose.js";
 import { messageClasses } from "../assets/log.js";
-import { day, hue, mentions, ordered, pieces, tamed, visibleOf } from "../assets/text.js";
+import { day, hue, mentions, ordered, pieces, tamed, unfolded, visibleOf } from "../assets/text.js";
 
 const links = (text) => pieces(text).flatMap((p) => (p.href ? [p.text] : []));
 
@@ -175,4 +175,9 @@ test("characters beyond U+FFFF hide no mark of direction, also in WebKit", () =>
   for (const n of [1, 19, 20, 21]) assert.doesNotMatch(ordered(`א \u{10428}${"\u{e0020}".repeat(n)}\u200fx`), /\u200f/);
   const source = readFileSync(new URL("../assets/text.js", import.meta.url), "utf8");
   assert.ok(!/\(\?<[=!]/.test(source), "WebKit's lookbehind fails on such characters");
+});
+
+test("a click shows only a part of a huge text, and splits no character", () => {
+  assert.equal(unfolded("aא".repeat(80_000), 1000), 1000 + 16384);
+  assert.equal(unfolded(`a${"😀".repeat(20_000)}`, 0), 1 + 2 * 16383);
 });
