@@ -2,6 +2,7 @@ package chat
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -110,8 +111,11 @@ func noGreeting(t *conform.ServerT) {
 		t.Overlook(first.Habit())
 	}
 	cause := ""
-	if first.Text != "" && second.Text != "" {
+	switch {
+	case first.Text != "" && second.Text != "":
 		cause = greets
+	case first.Text == "" && second.Text == "" && strings.HasSuffix(news.Text, "\n"):
+		overlookNotices(t, slices.Collect(strings.Lines(news.Text)))
 	}
 	greetsWith(t, alice, first, cause)
 	greetsWith(t, bob, second, cause)
@@ -354,6 +358,17 @@ func reaches(t *conform.ServerT, alice, bob *conform.Peer) bool {
 // noticeRounds is how often a client must arrive together with a message before that is
 // no longer a coincidence.
 const noticeRounds = 5
+
+// nameInNotice matches given names and those of the checker, which all have a digit.
+var nameInNotice = regexp.MustCompile(`\S*\d\S*`)
+
+// overlookNotices makes other checks drop lines that differ from these only in names.
+func overlookNotices(t *conform.ServerT, notices []string) {
+	shape := func(line string) string { return nameInNotice.ReplaceAllString(strings.TrimSpace(line), "") }
+	t.Overlook(conform.Habit{Says: "the notices about other clients", Drop: func(line string) bool {
+		return slices.ContainsFunc(notices, func(notice string) bool { return shape(notice) == shape(line) })
+	}})
+}
 
 func noNotices(t *conform.ServerT) {
 	alice := t.Connect("alice")

@@ -116,6 +116,15 @@ func TestLateMembersWithoutAnswers(t *testing.T) {
 	}
 }
 
+func TestNoticeFailsOneCheck(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "announces-connections"), Only: []string{"msg-reaches-others", "login"}}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if (r.Status == conform.Failed || r.Status == conform.Skipped) != (r.Check.ID == "no-greeting") {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
 // A stranger may join while the checker's silent client is not in the list yet.
 func TestStrangerIsNotTheSilentClient(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}

@@ -95,6 +95,11 @@ func (w *wrong) enter(conn net.Conn) *guest {
 	defer w.mu.Unlock()
 	w.given++
 	g := &guest{conn: conn, out: make(chan string, 1<<14), sent: make(chan struct{}), name: fmt.Sprintf("user%d", w.given)}
+	if w.flaw == "announces-connections" {
+		for _, other := range w.guests {
+			other.out <- g.name + " has joined"
+		}
+	}
 	w.guests = append(w.guests, g)
 	if w.flaw == "hundred" && len(w.guests) > 100 {
 		conn.Close()
