@@ -114,8 +114,8 @@ func noGreeting(t *conform.ServerT) {
 	switch {
 	case first.Text != "" && second.Text != "":
 		cause = greets
-	case first.Text == "" && second.Text == "" && strings.HasSuffix(news.Text, "\n"):
-		overlookNotices(t, slices.Collect(strings.Lines(news.Text)))
+	case first.Text == "" && second.Text == "" && t.Step() >= forwardFrom:
+		noBareNotices(t, alice, bob, news.Text)
 	}
 	greetsWith(t, alice, first, cause)
 	greetsWith(t, bob, second, cause)
@@ -362,12 +362,23 @@ const noticeRounds = 5
 // nameInNotice matches given names and those of the checker, which all have a digit.
 var nameInNotice = regexp.MustCompile(`\S*\d\S*`)
 
-// overlookNotices makes other checks drop lines that differ from these only in names.
-func overlookNotices(t *conform.ServerT, notices []string) {
+// noBareNotices fails if alice, who has sent nothing, gets whole lines while others come or go. They
+// are no messages, so other checks would take them for answers. She has got joined already.
+func noBareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) {
+	t.Note("A third client connects and leaves.")
+	t.Dial("carol").Leave()
+	text := joined + alice.Greeting().Text
+	alice.Ignore()
+	bob.Ignore()
+	notices := slices.Collect(strings.Lines(text[:strings.LastIndexByte(text, '\n')+1]))
+	if len(notices) == 0 {
+		return
+	}
 	shape := func(line string) string { return nameInNotice.ReplaceAllString(strings.TrimSpace(line), "") }
 	t.Overlook(conform.Habit{Says: "the notices about other clients", Drop: func(line string) bool {
 		return slices.ContainsFunc(notices, func(notice string) bool { return shape(notice) == shape(line) })
 	}})
+	greetsWith(t, alice, conform.Greeting{Text: notices[0]}, "it seems to tell the others when a client comes or goes")
 }
 
 func noNotices(t *conform.ServerT) {

@@ -117,10 +117,12 @@ func TestLateMembersWithoutAnswers(t *testing.T) {
 }
 
 func TestNoticeFailsOneCheck(t *testing.T) {
-	opts := conform.Options{Address: startWrong(t, "announces-connections"), Only: []string{"msg-reaches-others", "login"}}
-	for _, r := range run(t, chat.Checks(), opts).Results {
-		if (r.Status == conform.Failed || r.Status == conform.Skipped) != (r.Check.ID == "no-greeting") {
-			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+	for _, flaw := range []string{"announces-connections", "announces-departures"} {
+		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"msg-reaches-others", "login"}}
+		for _, r := range run(t, chat.Checks(), opts).Results {
+			if (r.Status == conform.Failed || r.Status == conform.Skipped) != (r.Check.ID == "no-greeting") {
+				t.Errorf("%s: %s %s: %s", flaw, r.Check.ID, r.Status, r.Message)
+			}
 		}
 	}
 }

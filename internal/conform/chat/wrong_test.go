@@ -163,6 +163,11 @@ func (w *wrong) serve(g *guest) {
 		defer w.mu.Unlock()
 		w.guests = slices.DeleteFunc(w.guests, func(other *guest) bool { return other == g })
 		close(g.out)
+		if w.flaw == "announces-departures" {
+			for _, other := range w.guests {
+				other.out <- g.name + " has left"
+			}
+		}
 	}
 	w.mu.Lock()
 	g.gone = true
