@@ -91,7 +91,9 @@ func TestLogWithoutRoom(t *testing.T) {
 	tb.run(`document.querySelector("#log").style.height = "0"`)
 	tb.do(twoFrames)
 	c.lines(1, 61)
-	tb.wait(`document.title === "(60) parley"`)
+	const opacity = `getComputedStyle(document.querySelector("#log")).opacity`
+	tb.wait(`document.title === "(60) parley" && ` + opacity + ` === "0"`)
 	tb.run(`document.querySelector("#log").style.height = ""`)
+	tb.wait(opacity + ` === "1"`)
 	tb.wait(`!document.querySelector("#latest").hidden && document.title === "(60) parley"`)
 }

@@ -185,8 +185,9 @@ export class LogView {
 
   draw() {
     // A narrow window shows another area, or a keyboard leaves no room. Then the log could not stop at the first new message.
-    this.#inSight &&= this.#box.clientHeight > minHeight;
-    if (this.#box.clientHeight <= minHeight) return;
+    const cramped = this.#box.classList.toggle("cramped", this.#box.clientHeight <= minHeight);
+    this.#inSight &&= !cramped;
+    if (cramped) return;
     const c = this.#chat.conversation(this.#chat.current);
     const switched = c !== this.#conversation;
     if (!switched) this.#scroll.check();
