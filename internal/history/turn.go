@@ -30,7 +30,7 @@ const maxPages, maxSearches, maxSlow = 2, 4, 1
 
 // newTurns lets few search at a time: a search takes a processor for as long as it lasts.
 func newTurns() turns {
-	searches := min(max(1, runtime.NumCPU()/4), maxSearches)
+	searches := min(max(1, runtime.GOMAXPROCS(0)/4), maxSearches)
 	return turns{make(chan struct{}, maxPages), make(chan struct{}, searches), make(chan struct{}, maxSlow)}
 }
 
