@@ -82,11 +82,13 @@ func (t *ClientT) awaitMenu() {
 	prompt := t.firstMenu[strings.LastIndexByte(t.firstMenu, '\n')+1:]
 	prompts := func() bool { // a thread that reads may print after the prompt
 		fresh := t.Screen()[t.typedAt:]
-		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt[max(0, len(prompt)-2):])
+		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt) ||
+			t.changed && strings.Contains(fresh, prompt[max(0, len(prompt)-2):])
 		return shown || t.promptless || isUnfinished(t.Screen())
 	}
 	t.awaitPrompt(pause, prompts)
 	t.prefixed = t.prefixed || !prompts()
+	t.changed = t.changed || !prompts()
 	t.promptless = t.promptless || !prompts()
 }
 

@@ -26,9 +26,10 @@ type ClientT struct {
 	typedAt   int    // the length of its screen at the last key
 	// promptless says that its prompt has failed to come. To wait before each choice would take minutes.
 	promptless bool
-	// prefixed says that its prompt has failed to begin a line. It may have changed, as from "offline> " to
-	// "online> ", so only its end counts.
+	// prefixed says that its prompt has failed to begin a line. It may have grown, as from "> " to "chat> ".
 	prefixed bool
+	// changed says that its prompt has not come whole, as from "offline> " to "online> ". Only its end counts.
+	changed bool
 }
 
 // StartTime is how long a program may take until it shows something or connects.

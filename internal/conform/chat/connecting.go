@@ -111,11 +111,13 @@ func noGreeting(t *conform.ServerT) {
 		t.Overlook(first.Habit())
 	}
 	cause := ""
-	switch {
-	case first.Text != "" && second.Text != "":
+	if first.Text != "" && second.Text != "" {
 		cause = greets
-	case first.Text == "" && second.Text == "" && t.Step() >= forwardFrom:
-		noBareNotices(t, alice, bob, news.Text)
+	}
+	if notices := bareNotices(t, alice, bob, news.Text); len(notices) > 0 {
+		t.Overlook(withNotices(second, notices)) // first may also tell that the client of an earlier check has left
+		greetsWith(t, bob, second, cause)
+		greetsWith(t, alice, conform.Greeting{Text: notices[0]}, "it seems to tell the others when a client comes or goes")
 	}
 	greetsWith(t, alice, first, cause)
 	greetsWith(t, bob, second, cause)
@@ -362,23 +364,35 @@ const noticeRounds = 5
 // nameInNotice matches given names and those of the checker, which all have a digit.
 var nameInNotice = regexp.MustCompile(`\S*\d\S*`)
 
-// noBareNotices fails if alice, who has sent nothing, gets whole lines while others come or go. They
+// bareNotices returns the lines that alice, who has sent nothing, gets while others come or go. They
 // are no messages, so other checks would take them for answers. She has got joined already.
-func noBareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) {
+func bareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) []string {
+	if t.Step() < forwardFrom {
+		return nil
+	}
 	t.Note("A third client connects and leaves.")
 	t.Dial("carol").Leave()
 	text := joined + alice.Greeting().Text
 	alice.Ignore()
 	bob.Ignore()
-	notices := slices.Collect(strings.Lines(text[:strings.LastIndexByte(text, '\n')+1]))
-	if len(notices) == 0 {
-		return
+	return slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool {
+		return !strings.HasSuffix(line, "\n") || strings.TrimSpace(line) == "" || otherAnswer.MatchString(line) // other checks need those
+	})
+}
+
+// withNotices returns the habit of a greeting, which may be empty, and of lines that differ from
+// the notices only in names.
+func withNotices(g conform.Greeting, notices []string) conform.Habit {
+	const says = "the notices about other clients"
+	h := g.Habit()
+	if h.Says += ", and " + says; g.Text == "" {
+		h.Says = says
 	}
 	shape := func(line string) string { return nameInNotice.ReplaceAllString(strings.TrimSpace(line), "") }
-	t.Overlook(conform.Habit{Says: "the notices about other clients", Drop: func(line string) bool {
+	h.Drop = func(line string) bool {
 		return slices.ContainsFunc(notices, func(notice string) bool { return shape(notice) == shape(line) })
-	}})
-	greetsWith(t, alice, conform.Greeting{Text: notices[0]}, "it seems to tell the others when a client comes or goes")
+	}
+	return h
 }
 
 func noNotices(t *conform.ServerT) {

@@ -117,7 +117,7 @@ func TestLateMembersWithoutAnswers(t *testing.T) {
 }
 
 func TestNoticeFailsOneCheck(t *testing.T) {
-	for _, flaw := range []string{"announces-connections", "announces-departures"} {
+	for _, flaw := range []string{"announces-connections", "announces-departures", "greets-and-announces-connections"} {
 		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"msg-reaches-others", "login"}}
 		for _, r := range run(t, chat.Checks(), opts).Results {
 			if (r.Status == conform.Failed || r.Status == conform.Skipped) != (r.Check.ID == "no-greeting") {

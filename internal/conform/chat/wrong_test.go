@@ -95,7 +95,10 @@ func (w *wrong) enter(conn net.Conn) *guest {
 	defer w.mu.Unlock()
 	w.given++
 	g := &guest{conn: conn, out: make(chan string, 1<<14), sent: make(chan struct{}), name: fmt.Sprintf("user%d", w.given)}
-	if w.flaw == "announces-connections" {
+	if w.flaw == "greets-and-announces-connections" {
+		g.out <- "Welcome"
+	}
+	if strings.HasSuffix(w.flaw, "announces-connections") {
 		for _, other := range w.guests {
 			other.out <- g.name + " has joined"
 		}

@@ -115,3 +115,10 @@ func nodePasses(t *testing.T, script string, checks ...string) {
 		}
 	}
 }
+
+// An answer that ends like the prompt is no prompt, as long as the whole prompt still comes.
+func TestAnswerContainsTheEndOfThePrompt(t *testing.T) {
+	script := strings.NewReplacer("'online> ' : 'offline> '", "'[online] Choice: ' : 'Choice: '",
+		"on('line', console.log)", "on('line', line => console.log('Server: ' + line))").Replace(eventful)
+	nodePasses(t, script, "client-login-refused")
+}
