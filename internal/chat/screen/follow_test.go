@@ -112,3 +112,19 @@ func TestMessagesThatWereNeverShownAreNew(t *testing.T) {
 		})
 	}
 }
+
+func TestOneHiddenMessageMovesNoMark(t *testing.T) {
+	for _, keys := range []string{"?", "/"} {
+		m := online(60, 10)
+		m.hearLines(0, 20)
+		m.Update(tea.BlurMsg{})
+		m.hearLines(20, 60)
+		m.Update(tea.FocusMsg{})
+		m.keys(keys)
+		m.hearLines(60, 61)
+		m.keys("^t")
+		if got := m.tab().start().item; got > 25 {
+			t.Errorf("after %s, Ctrl+T goes to entry %d", keys, got)
+		}
+	}
+}

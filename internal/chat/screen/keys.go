@@ -126,7 +126,7 @@ func (m *model) submit() {
 		if m.mode == typing && t.top == top { // unless the command has moved the view
 			t.held = false
 		}
-		if line != "" && !chat.IsCommand(line) {
+		if len(lines) > 0 && !chat.IsCommand(line) {
 			t.marker = noMarker
 		}
 	}

@@ -92,9 +92,7 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	case batch:
 		for _, event := range msg {
 			m.wire.handle(event)
-			if m.Handle(event); m.catchingUp() { // that may end within this batch
-				m.markBehind()
-			}
+			m.Handle(event)
 		}
 		if m.Ring() {
 			cmd = tea.Raw("\a")
@@ -161,19 +159,16 @@ func (m *model) adapt(msg tea.Msg) {
 	m.theme, m.drawn = newTheme(m.profile, m.opts.Background), nil
 }
 
-// catchingUp reports whether new public messages are those of an outage, which come too fast to read.
-func (m *model) catchingUp() bool {
-	return m.Status.State == uplink.Connecting && m.Current.Partner == chat.Everyone
-}
-
-// covered reports whether the newest rows of the conversation are out of sight.
-func (m *model) covered() bool {
-	return m.chatWidth == 0 || m.mode == choosing || m.mode == confirming || m.hintsHeight() >= m.bodyHeight
+// obscured reports whether new messages cannot be read for a moment. A popup covers them, or they are
+// those of an outage, which come too fast.
+func (m *model) obscured() bool {
+	return m.mode == choosing || m.mode == confirming || m.hintsHeight() >= m.bodyHeight ||
+		m.Status.State == uplink.Connecting && m.Current.Partner == chat.Everyone
 }
 
 // markRead counts visible entries as read.
 func (m *model) markRead() {
-	if !m.away && !m.covered() && !m.catchingUp() {
+	if !m.away && m.chatWidth > 0 && !m.obscured() {
 		if m.Current.Unread > 0 && m.Current.Read < m.tab().start().item { // more have come than fit
 			m.markBehind()
 		}
@@ -190,12 +185,22 @@ func (m *model) markRead() {
 func (m *model) markBehind() {
 	for _, conv := range m.Conversations {
 		t := m.tabOf(conv)
+		if conv == m.Current && m.obscured() {
+			continue // the mark moves afterwards, if more have come than fit
+		}
 		if conv.Unread > 0 && !t.behind {
 			t.marker = conv.Read
 		}
 		t.behind = conv.Unread > 0
 	}
 	maps.DeleteFunc(m.tabs, func(conv *chat.Conversation, _ *tab) bool { return !slices.Contains(m.Conversations, conv) })
+}
+
+// toMarker shows the first unread line. The mark stays there, even if newer messages are unread too.
+func (m *model) toMarker() {
+	t := m.tab()
+	t.jump(place{item: t.marker})
+	t.behind = true
 }
 
 // commands returns the commands that only the full screen has.
@@ -210,7 +215,7 @@ func (m *model) commands() []chat.Command {
 		Name: "unread", Help: "open the next unread conversation", Key: "Ctrl+G", Run: func(string) { m.Current = m.nextUnread() },
 		Unless: func() string { return chat.If(m.nextUnread() == nil, "you have read all other conversations") },
 	}, {
-		Name: "new", Help: "go to the first unread line", Key: "Ctrl+T", Run: func(string) { m.tab().jump(place{item: m.tab().marker}) },
+		Name: "new", Help: "go to the first unread line", Key: "Ctrl+T", Run: func(string) { m.toMarker() },
 		Unless: func() string { return chat.If(m.tab().marker == noMarker, "you have read everything here") },
 	}, {
 		Name: "next", Help: "open the next conversation", Key: "Ctrl+N", Unless: alone, Run: func(string) { m.Current = m.neighbour(1) },
