@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"sync/atomic"
 	"time"
@@ -63,7 +64,9 @@ func (c *certificate) config() *tls.Config {
 			if err := client.Restrict(maxHello); err != nil {
 				return nil, err
 			}
-			client.Share.WaitForHandshake()
+			if !client.Share.WaitForHandshake() {
+				return nil, net.ErrClosed
+			}
 			return nil, nil //nolint:nilnil // these settings stay
 		},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {

@@ -47,8 +47,8 @@ func (p *Patient) Read(b []byte) (int, error) {
 	}
 	n, err := p.Conn.Read(b)
 	p.read.Add(int64(n))
-	if n > 0 && p.Share != nil {
-		p.Share.Wait(n)
+	if n > 0 && p.Share != nil && !p.Share.Wait(n) {
+		return 0, net.ErrClosed
 	}
 	return n, err
 }
@@ -147,10 +147,13 @@ func (p *Patient) SetDeadline(t time.Time) error {
 	return errors.Join(p.SetReadDeadline(t), p.SetWriteDeadline(t))
 }
 
-// Close calls BeforeClose, and closes the connection.
+// Close calls BeforeClose, ends a wait for a turn, and closes the connection.
 func (p *Patient) Close() error {
 	if p.BeforeClose != nil {
 		p.closing.Do(func() { p.control(p.BeforeClose) })
+	}
+	if p.Share != nil {
+		p.Share.Leave()
 	}
 	return p.Conn.Close()
 }

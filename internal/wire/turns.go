@@ -3,6 +3,7 @@ package wire
 import (
 	"container/heap"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 )
@@ -31,6 +32,8 @@ type Turns struct {
 type Share struct {
 	turns *Turns
 	end   float64 // of its latest turn, on the clock
+	waits int     // goroutines in the queue
+	left  bool    // see Leave
 }
 
 // Share returns the share of a new connection.
@@ -53,14 +56,15 @@ const (
 )
 
 // Wait returns when the caller may work on size bytes. Nothing needs to be released afterwards, so
-// a caller that blocks delays nobody. The last to start of a batch admits the next batch.
-func (s *Share) Wait(size int) {
+// a caller that blocks delays nobody. The last to start of a batch admits the next batch. Wait reports
+// false if the connection has left, and the caller must not do that work.
+func (s *Share) Wait(size int) bool {
 	t := s.turns
-	if admitted := s.join(size + overhead); admitted != nil {
-		<-admitted
+	if admitted := s.join(size + overhead); admitted != nil && !<-admitted {
+		return false
 	}
 	if !t.startsLast() {
-		return
+		return true
 	}
 	if began := time.Now(); began.After(t.yieldAt) {
 		runtime.Gosched()
@@ -68,19 +72,33 @@ func (s *Share) Wait(size int) {
 		t.yieldAt = now.Add(min(max(now.Sub(began), minSlice), maxSlice))
 	}
 	t.admit()
+	return true
+}
+
+// Leave ends all waits of a closed connection, also later ones. It counts nowhere any more, and its
+// turn can be seconds away (P-74).
+func (s *Share) Leave() {
+	t := s.turns
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for s.left = true; s.waits > 0; s.waits-- {
+		i := slices.IndexFunc(t.waiting, func(w waiter) bool { return w.share == s })
+		close(heap.Remove(&t.waiting, i).(waiter).admitted)
+	}
 }
 
 // WaitForHandshake is Wait for the costly step of a TLS handshake. The connection then starts again, so
 // that its last step passes the handshakes of others. Otherwise a crowd would time out together.
-func (s *Share) WaitForHandshake() {
-	s.Wait(handshakeSize)
+func (s *Share) WaitForHandshake() bool {
+	admitted := s.Wait(handshakeSize)
 	s.turns.mu.Lock()
 	defer s.turns.mu.Unlock()
 	s.end = 0
+	return admitted
 }
 
-// join returns a channel that is closed when the caller is admitted, or nil if that is now.
-func (s *Share) join(size int) <-chan struct{} {
+// join returns a channel that tells whether the caller is admitted, or nil if that is now.
+func (s *Share) join(size int) <-chan bool {
 	t := s.turns
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -89,7 +107,12 @@ func (s *Share) join(size int) <-chan struct{} {
 		return nil
 	}
 	s.end = max(s.end, t.clock) + float64(size)
-	w := waiter{s.end, size, make(chan struct{})}
+	w := waiter{s, s.end, size, make(chan bool, 1)}
+	if s.left {
+		close(w.admitted)
+		return w.admitted
+	}
+	s.waits++
 	heap.Push(&t.waiting, w)
 	return w.admitted
 }
@@ -118,14 +141,16 @@ func (t *Turns) admit() {
 		// have left, that is too slow, so the clock also follows the turns.
 		t.clock = max(t.clock+float64(w.size)/float64(t.crowd), w.end-float64(w.size+batch))
 		room -= w.size
-		close(w.admitted)
+		w.share.waits--
+		w.admitted <- true
 	}
 }
 
 type waiter struct {
+	share    *Share
 	end      float64
 	size     int
-	admitted chan struct{}
+	admitted chan bool
 }
 
 // queue is a [heap.Interface] of waiters, the earliest end first.

@@ -180,3 +180,25 @@ func TestConnectionsGetEqualShares(t *testing.T) {
 		t.Errorf("%d short lines waited for %d reads of %d connections, want about 5 of each", lines, n, floods)
 	}
 }
+
+// sent is a connection whose peer has sent a lot, even after Close.
+type sent struct{ flood }
+
+func (sent) Close() error { return nil }
+
+// A closed connection counts nowhere, so it must not stay in memory until its turn.
+//
+// Rules: P-74
+func TestACloseEndsTheWaitForATurn(t *testing.T) {
+	turns := new(wire.Turns)
+	during := startFloods(t, turns, 10*time.Microsecond)
+	conn, done := &wire.Patient{Conn: sent{}, Share: turns.Share()}, make(chan struct{})
+	go func() {
+		defer close(done)
+		_, _ = conn.Read(make([]byte, 32<<10))
+	}()
+	runtime.Gosched()
+	if reads := during(func() { _ = conn.Close(); <-done }); reads > floods {
+		t.Errorf("it has waited for %d reads of others", reads)
+	}
+}
