@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -63,9 +64,11 @@ func (k *Keys) next() (string, error) {
 	}
 	var paste strings.Builder
 	for {
-		first := k.in.Buffered() == 0
-		switch key, err := k.key(); {
-		case err != nil, key == ctrlC && first && k.in.Buffered() == 0: // alone, it is the way out if the end never comes
+		first, began := k.in.Buffered() == 0, time.Now()
+		key, err := k.key()
+		typed := first && k.in.Buffered() == 0 && time.Since(began) >= PasteGap
+		switch {
+		case err != nil, key == ctrlC && typed: // the way out if the end never comes
 			return key, err
 		case key == ansi.BracketedPasteEnd:
 			return k.insert(Lines(paste.String())), nil

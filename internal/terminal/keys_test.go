@@ -21,7 +21,6 @@ func TestKeys(t *testing.T) {
 		"<a\x04\x1b[A\u009b\x7f\x1b>b": `["a"]b`,
 		"<a\u2028b\vc\u0085d>":         `["a" "b" "c" "d"]`,
 		"<a\r9\r":                      "",
-		"<no end\x03":                  "\x03",
 		"\x1b[1;3D\x1bOP\x1bb\xff":     "\x1b[1;3DOPb?",
 		"\x1b9\x1b[\r":                 "9\r",
 	} {
@@ -92,4 +91,27 @@ func TestCtrlCAtTheEndOfAReadIsPasted(t *testing.T) {
 	if got, err := io.ReadAll(terminal.NewKeys(in, terminal.OneLine)); string(got) != "ab 9" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
+}
+
+// Linux splits a block of 4,096 bytes into reads of 4,095 and 1.
+func TestCtrlCThatFollowsAtOnceIsPasted(t *testing.T) {
+	in := io.MultiReader(strings.NewReader("\x1b[200~a"), strings.NewReader("\x03"), strings.NewReader("b\r9\r\x1b[201~"))
+	if got, err := io.ReadAll(terminal.NewKeys(in, terminal.OneLine)); string(got) != "ab 9" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+func TestCtrlCAfterAPauseLeavesAPaste(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, out := io.Pipe()
+		go func() {
+			defer out.Close()
+			fmt.Fprint(out, "\x1b[200~no end")
+			time.Sleep(terminal.PasteGap) //nolint:forbidigo // in a bubble
+			fmt.Fprint(out, "\x03")
+		}()
+		if got, err := io.ReadAll(terminal.NewKeys(in, terminal.OneLine)); string(got) != "\x03" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
 }
