@@ -75,8 +75,7 @@ func TestWireFollowsAfterResize(t *testing.T) {
 
 func TestMessagesOfAnOutageAreNew(t *testing.T) {
 	for _, size := range []int{1, 7, 100} {
-		m := online(80, 12)
-		m.hearLines(0, 20)
+		m := caughtUp(80, 12)
 		events := batch{uplink.Status{State: uplink.Connecting}}
 		for i := 20; i < 60; i++ {
 			events = append(events, client.Message{Sender: "bob", Text: fmt.Sprintf("line %d of the outage", i)})
@@ -101,8 +100,7 @@ func TestMessagesThatWereNeverShownAreNew(t *testing.T) {
 		"an empty input":     {"<pgup>", "<enter>", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := online(60, 10)
-			m.hearLines(0, 20)
+			m := caughtUp(60, 10)
 			m.keys(c.before)
 			for i := 20; i < 60; i += c.atOnce {
 				m.hearLines(i, i+c.atOnce)
@@ -115,8 +113,7 @@ func TestMessagesThatWereNeverShownAreNew(t *testing.T) {
 
 func TestOneHiddenMessageMovesNoMark(t *testing.T) {
 	for _, keys := range []string{"?", "/"} {
-		m := online(60, 10)
-		m.hearLines(0, 20)
+		m := caughtUp(60, 10)
 		m.Update(tea.BlurMsg{})
 		m.hearLines(20, 60)
 		m.Update(tea.FocusMsg{})
@@ -127,4 +124,34 @@ func TestOneHiddenMessageMovesNoMark(t *testing.T) {
 			t.Errorf("after %s, Ctrl+T goes to entry %d", keys, got)
 		}
 	}
+}
+
+// The user has missed line 20 and all later ones.
+func TestMarkOfAnAbsenceSurvives(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys  string
+		burst int
+	}{"an open palette": {"?", 0}, "a later burst": {"", 30}} {
+		t.Run(name, func(t *testing.T) {
+			m := caughtUp(60, 10)
+			m.keys(c.keys)
+			m.Update(tea.BlurMsg{})
+			m.hearLines(20, 60)
+			m.Update(tea.FocusMsg{})
+			m.hearLines(60, 60+c.burst)
+			m.keys("^t")
+			if got := m.tab().start().item; got != 21 {
+				t.Errorf("Ctrl+T goes to entry %d", got)
+			}
+		})
+	}
+}
+
+// caughtUp returns the model of a user who has seen twenty lines arrive.
+func caughtUp(width, height int) *model {
+	m := online(width, height)
+	for i := range 20 {
+		m.hearLines(i, i+1)
+	}
+	return m
 }

@@ -169,7 +169,8 @@ func (m *model) obscured() bool {
 // markRead counts visible entries as read.
 func (m *model) markRead() {
 	if !m.away && m.chatWidth > 0 && !m.obscured() {
-		if m.Current.Unread > 0 && m.Current.Read < m.tab().start().item { // more have come than fit
+		// More have come than fit. An older mark stays, because the user may not have been there yet.
+		if t := m.tab(); t.marker == noMarker && m.Current.Unread > 0 && m.Current.Read < t.start().item {
 			m.markBehind()
 		}
 		_, seen := m.Current.Span()
@@ -185,8 +186,8 @@ func (m *model) markRead() {
 func (m *model) markBehind() {
 	for _, conv := range m.Conversations {
 		t := m.tabOf(conv)
-		if conv == m.Current && m.obscured() {
-			continue // the mark moves afterwards, if more have come than fit
+		if conv == m.Current && m.obscured() && !m.away {
+			continue // markRead decides when the rows are back
 		}
 		if conv.Unread > 0 && !t.behind {
 			t.marker = conv.Read
