@@ -115,7 +115,10 @@ func noGreeting(t *conform.ServerT) {
 		cause = greets
 	}
 	if notices := bareNotices(t, alice, bob, news.Text); len(notices) > 0 {
-		t.Overlook(withNotices(second, notices)) // first may also tell that the client of an earlier check has left
+		// first may also tell that the client of an earlier check has left
+		if h := withNotices(second, notices); keptLines(h, first) == keptLines(h, second) {
+			t.Overlook(h)
+		}
 		greetsWith(t, bob, second, cause)
 		greetsWith(t, alice, conform.Greeting{Text: notices[0]}, "it seems to tell the others when a client comes or goes")
 	}
@@ -393,6 +396,11 @@ func withNotices(g conform.Greeting, notices []string) conform.Habit {
 		return slices.ContainsFunc(notices, func(notice string) bool { return shape(notice) == shape(line) })
 	}
 	return h
+}
+
+// keptLines counts the lines of a greeting that are no notices.
+func keptLines(h conform.Habit, g conform.Greeting) int {
+	return len(slices.DeleteFunc(slices.Collect(strings.Lines(g.Text)), h.Drop))
 }
 
 func noNotices(t *conform.ServerT) {
