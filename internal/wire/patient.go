@@ -153,7 +153,7 @@ func (p *Patient) Close() error {
 		p.closing.Do(func() { p.control(p.BeforeClose) })
 	}
 	if p.Share != nil {
-		p.Share.Leave()
+		defer p.Share.Leave() // afterwards, or an HTTP server could answer the failed read with 400
 	}
 	return p.Conn.Close()
 }
