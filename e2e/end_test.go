@@ -105,12 +105,12 @@ func TestEndOfWireComesIntoSight(t *testing.T) {
 	const list = `document.querySelector("#wire-lines")`
 	tb.click("#show-wire")
 	c.lines(0, 60)
-	tb.wait(list + `.textContent.includes("line 59")`)
+	tb.wait(list + `.innerText.includes("line 59")`) // in textContent, the next row's hour could follow "line 5"
 	tb.run(list + `.scrollTop -= 40`)
 	tb.do(twoFrames, chromedp.EmulateViewport(1280, 900))
 	tb.wait(`document.body.clientHeight === 900`)
 	c.lines(60, 80)
-	tb.wait(list + `.textContent.includes("line 79")`)
+	tb.wait(list + `.innerText.includes("line 79")`)
 	if below := get[float64](tb, fmt.Sprintf("%[1]s.scrollHeight - %[1]s.scrollTop - %[1]s.clientHeight", list)); below > 3 {
 		t.Errorf("%.0f pixels are below the view", below)
 	}
