@@ -57,7 +57,7 @@ const (
 
 // Wait returns when the caller may work on size bytes. Nothing needs to be released afterwards, so
 // a caller that blocks delays nobody. The last to start of a batch admits the next batch. Wait reports
-// false if the connection has left, and the caller must not do that work.
+// false if [Share.Leave] has ended the wait. The caller must not do that work then.
 func (s *Share) Wait(size int) bool {
 	t := s.turns
 	if admitted := s.join(size + overhead); admitted != nil && !<-admitted {

@@ -368,7 +368,8 @@ const noticeRounds = 5
 var nameInNotice = regexp.MustCompile(`\S*\d\S*`)
 
 // bareNotices returns the lines that alice, who has sent nothing, gets while others come or go. They
-// are no messages, so other checks would take them for answers. She has got joined already.
+// are no messages, so other checks would take them for answers. joined is what she has
+// read since bob connected.
 func bareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) []string {
 	if t.Step() < forwardFrom {
 		return nil
