@@ -89,6 +89,9 @@ func (r *run) repeat(first *Result) Result {
 		if r.opts.Server != nil {
 			return alone // the program has printed nothing about other checks
 		}
+		if first.Habit == nil && alone.Habit != nil {
+			return alone // other checks had hidden the cause
+		}
 		return *first
 	case first.Status == Skipped || alone.Status == Failed || alone.Status == Skipped:
 		return alone

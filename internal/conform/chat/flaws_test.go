@@ -127,6 +127,17 @@ func TestNoticeFailsOneCheck(t *testing.T) {
 	}
 }
 
+func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
+	for _, flaw := range []string{"announces-logins", "welcomes-logins"} {
+		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"name-taken", "privmsg-delivered"}}
+		for _, r := range run(t, chat.Checks(), opts).Results {
+			if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == "login") || failed && r.Cause == "" {
+				t.Errorf("%s: %s %s: %s; cause: %q", flaw, r.Check.ID, r.Status, r.Message, r.Cause)
+			}
+		}
+	}
+}
+
 // A stranger may join while the checker's silent client is not in the list yet.
 func TestStrangerIsNotTheSilentClient(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}

@@ -19,19 +19,9 @@ const (
 var names = []*conform.Check{
 	{
 		ID: "login", Rule: proto.P22, Step: loginFrom, Points: 3,
-		Title: "`login` with a free name is answered with `loginok`",
-		Hint:  "Send only this word in one line, without the name.",
-		TestServer: func(t *conform.ServerT) {
-			alice := t.Connect("alice")
-			alice.Send("login " + alice.Name)
-			alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
-				if got == badFormat {
-					return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows digits, and up to %d characters", len(alice.Name), proto.MaxName)
-				}
-				return overlookWords(t, got, "loginok", alice.Name)
-			}))
-			alice.Quiet()
-		},
+		Title:      "`login` with a free name is answered with `loginok`",
+		Hint:       "Send only this word in one line, without the name.",
+		TestServer: loginAccepted,
 	},
 	{
 		ID: "speaks-without-login", Rule: proto.P20, Also: []proto.Rule{proto.P50}, Step: loginFrom, Points: 1,
@@ -149,6 +139,32 @@ var names = []*conform.Check{
 func login(p *conform.Peer, name, answer string) {
 	p.Send("login " + name)
 	p.ExpectLine(answer)
+}
+
+func loginAccepted(t *conform.ServerT) {
+	bob, alice := t.Dial("bob"), t.Connect("alice")
+	bob.Ignore()
+	alice.Send("login " + alice.Name)
+	alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
+		if got == badFormat {
+			return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows digits, and up to %d characters", len(alice.Name), proto.MaxName)
+		}
+		return overlookWords(t, got, "loginok", alice.Name)
+	}))
+	// Other checks would take a notice for an answer, so it cannot wait for no-notices.
+	isNotice := func(line string) bool { return strings.Contains(line, alice.Name) && !otherAnswer.MatchString(line) }
+	alice.PassOver(isNotice)
+	alice.Quiet()
+	bob.PassOver(isNotice)
+	bob.Greeting()
+	notices := slices.DeleteFunc(slices.Concat(alice.Overheard(), bob.Overheard()), func(line string) bool { return !isNotice(line) })
+	if len(notices) > 0 {
+		h := withNotices(conform.Greeting{}, notices)
+		h.Says = "the notices about logins"
+		t.Overlook(h)
+		t.FailBecause("it announces each login: a client takes that line for the answer to its next command", conform.ExtraLine,
+			"`loginok` to alice, and no other line to anybody", "the server also sent %s", conform.Quote(notices[0]+"\n"))
+	}
 }
 
 func speaksWithoutLogin(t *conform.ServerT) {

@@ -123,6 +123,9 @@ func (g *guest) write() {
 func (w *wrong) serve(g *guest) {
 	lines := bufio.NewScanner(g.conn)
 	lines.Buffer(nil, 1<<18)
+	if w.flaw == "dies-at-a-long-line" {
+		lines.Buffer(nil, 1<<10) // one read is enough, so a busy machine cannot delay the end
+	}
 	var line string
 	for lines.Scan() {
 		line = strings.TrimSpace(lines.Text())
@@ -277,6 +280,15 @@ func (w *wrong) login(g *guest, name string) string {
 	case "late-effect": // only with the next login, because a busy machine would outlast a timer
 		g.name, g.nextName = cmp.Or(g.nextName, g.name), name
 		return "loginok"
+	case "announces-logins":
+		for _, other := range w.guests {
+			if other != g {
+				other.out <- g.name + " is now " + name
+			}
+		}
+	case "welcomes-logins":
+		g.name = name
+		return "loginok\nWelcome, " + name
 	case "login-lifts":
 		g.blockedUntil, g.recent = time.Time{}, nil
 	case "login-resets-the-count":
