@@ -102,6 +102,12 @@ func TestBansFollowALink(t *testing.T) {
 	}
 }
 
+func TestBansFromNotepad(t *testing.T) {
+	if bans, err := OpenBans(write(t, "\ufeff"+`[{"target": "eve"}]`+"\r\n")); len(bans) != 1 {
+		t.Errorf("got %v, %v", bans, err)
+	}
+}
+
 func TestBadBans(t *testing.T) {
 	for _, text := range []string{"", `[{"target": "192.0.2.7:80"}]`, `[{"target": "eve", "reason": "a\nmsg bob b"}]`} {
 		if _, err := OpenBans(write(t, text)); err == nil {

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"regexp"
@@ -14,11 +15,11 @@ var tokenForm = regexp.MustCompile(`^[!-~]{16,256}$`)
 // lines and lines that begin with # do not count. Errors do not quote the file.
 func ReadTokens(file string) (tokens []string, err error) {
 	const advice = "make one with: openssl rand -hex 16"
-	text, err := os.ReadFile(file)
+	text, err := readText(file)
 	if err != nil {
 		return nil, err
 	}
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") { // Notepad may add a byte order mark
+	for i, line := range strings.Split(string(text), "\n") {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 		case tokenForm.MatchString(line):
@@ -31,4 +32,10 @@ func ReadTokens(file string) (tokens []string, err error) {
 		return nil, fmt.Errorf("%s contains no token; %s", file, advice)
 	}
 	return tokens, nil
+}
+
+// readText reads a file without the byte order mark that Notepad may add.
+func readText(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	return bytes.TrimPrefix(text, []byte("\ufeff")), err
 }

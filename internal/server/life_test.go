@@ -356,7 +356,7 @@ func TestListenErrors(t *testing.T) {
 // Rules: P-16, P-57
 func TestJokes(t *testing.T) {
 	opts := options()
-	opts.Jokes = server.ParseJokes("\n only one \n\n")
+	opts.Jokes = server.ParseJokes("\ufeff\n only one \n\n")
 	_, addrs := start(t, opts)
 	join(t, addrs["chat"]).expect("joke", "joke only one")
 

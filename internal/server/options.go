@@ -218,7 +218,7 @@ var jokes string
 // ParseJokes splits text into jokes, one per line, and skips blank lines.
 func ParseJokes(text string) []string {
 	all := []string{}
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) { // Notepad may add a byte order mark
 		if joke := strings.TrimSpace(line); joke != "" {
 			all = append(all, joke)
 		}
