@@ -1,6 +1,6 @@
 // Notifications of private messages, and of messages that contain our name.
 import { byId, inFront } from "./dom.js";
-import { local } from "./store.js";
+import { local, nameOf } from "./store.js";
 import { mentions, ordered } from "./text.js";
 
 /** @typedef {import("./chat.js").Chat} Chat */
@@ -99,7 +99,7 @@ export class Notifier {
    */
   #show(c, m) {
     const body = ordered(m.text.slice(0, 200)).toWellFormed().replace(noncharacters, "\ufffd");
-    const options = { body, tag: `parley ${this.#chat.me.name} ${c.name}`, renotify: true };
+    const options = { body, tag: nameOf(`${this.#chat.me.name} ${c.name}`), renotify: true };
     try {
       const shown = new Notification(m.from, options);
       shown.onclick = () => {

@@ -5,7 +5,7 @@
  * Returns the name of a value in the browser. A proxy may have several chats under one host, each at a path.
  * @param {string} key
  */
-function nameOf(key) {
+export function nameOf(key) {
   return `parley${location.pathname.replace(/\/[^/]*$/, "")} ${key}`;
 }
 

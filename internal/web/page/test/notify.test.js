@@ -7,6 +7,7 @@ import { stopTime } from "./fake.js";
 test("a mention takes no notification away from private messages", async () => {
   const shown = [];
   let body = "";
+  let tag = "";
   Object.assign(globalThis, {
     window: globalThis,
     isSecureContext: true,
@@ -19,7 +20,7 @@ test("a mention takes no notification away from private messages", async () => {
       static permission = "granted";
       constructor(from, options) {
         shown.push(from);
-        body = options.body;
+        ({ body, tag } = options);
       }
     },
   });
@@ -57,6 +58,13 @@ test("a mention takes no notification away from private messages", async () => {
   chat.onunread({ name: "eve", unread: 1 }, { from: "eve", text: "a\uffff\ufdd0\u{1fffe}b" });
   mock.timers.tick(60_000);
   assert.equal(body, "a\ufffd\ufffd\ufffdb");
+
+  // Another chat under the same host does not replace it.
+  const ours = tag;
+  location.pathname = "/other/";
+  chat.onunread({ name: "eve", unread: 1 }, { from: "eve", text: "psst" });
+  mock.timers.tick(60_000);
+  assert.notEqual(tag, ours);
 
   // A pause keeps no message in memory that the next round will not show.
   const flood = Array.from({ length: 5 }, (_, i) => {
