@@ -1,10 +1,12 @@
 package e2e
 
 import (
+	"mime"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"path"
 	"sync/atomic"
 	"testing"
 
@@ -47,4 +49,29 @@ func TestRefused(t *testing.T) {
 	s.start()
 	tb.click("#retry")
 	tb.waitState("anonymous")
+}
+
+// A full server refuses some files of the page, for example if a class opens it at once.
+func TestRefusedFile(t *testing.T) {
+	const noticed = `(({ display, opacity }) => display !== "none" && opacity === "1")(getComputedStyle(document.querySelector("#incomplete")))`
+	s := serve(t)
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.pages})
+	for _, file := range []string{"lists.js", "page.css"} {
+		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/assets/"+file {
+				w.Header().Set("Content-Type", mime.TypeByExtension(path.Ext(file))) // or the console has a second error
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			proxy.ServeHTTP(w, r)
+		}))
+		t.Cleanup(front.Close)
+		tb := blank(t, 390, 844)
+		tb.do(chromedp.Navigate(front.URL + "/"))
+		tb.wait(noticed)
+		tb.shot("without-" + file)
+	}
+	if get[bool](s.open(390, 844), noticed) {
+		t.Error("the notice shows on a complete page")
+	}
 }

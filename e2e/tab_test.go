@@ -61,6 +61,7 @@ func (tb *tab) watch() {
 			}
 			lost := strings.Contains(m.Text, "WebSocket connection to") || strings.Contains(m.Text, "net::ERR_CONNECTION_REFUSED") ||
 				m.Source == "network" && strings.HasSuffix(m.URL, "/ws") || // the answer with the reason of a refusal
+				m.Source == "network" && strings.Contains(m.Text, "status of 503") || // of a full server
 				m.Source == "network" && strings.HasSuffix(m.URL, "/state.json") // of a board before a restart
 			if (m.Type == chromedp.ConsoleError || m.Type == chromedp.ConsoleException) && !lost {
 				tb.t.Errorf("error on the console: %s", m.Text)

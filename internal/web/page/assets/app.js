@@ -194,3 +194,4 @@ chat.setSeen(inFront()); // a tab that opens in the background gets no frames
 showWire(local.get("wire") === "yes");
 session.connect();
 focusText();
+document.body.classList.add("started");
