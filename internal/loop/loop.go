@@ -375,4 +375,7 @@ func (l *Loop) forgetClosed() {
 	l.sweep = l.sweep[:l.swept+len(slices.DeleteFunc(l.sweep[l.swept:], closed))]
 	l.dirty = slices.DeleteFunc(l.dirty, closed)
 	l.long = slices.DeleteFunc(l.long, func(a longAnswer) bool { return a.to.closed })
+	waiting := len(l.ready)
+	l.ready = slices.DeleteFunc(l.ready, closed)
+	l.turns += waiting - len(l.ready) // a listener waits for these turns too
 }

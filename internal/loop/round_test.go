@@ -75,3 +75,23 @@ func TestDeliveriesEndARound(t *testing.T) {
 		t.Errorf("they spoke in the order %v", got)
 	}
 }
+
+// A closed connection does not wait for its turn to be read, and no listener waits for that turn.
+//
+// Rules: P-74
+func TestClosedConnectionsLoseTheirRead(t *testing.T) {
+	var l Loop
+	conns := make([]Conn, maxClosed+1)
+	for i := range conns {
+		conns[i] = Conn{loop: &l, peer: &speaker{line: []byte("msg x\n"), publish: func() {}}}
+		conns[i].Hear()
+		conns[i].closed = i > 0
+	}
+	l.closes = maxClosed
+	if l.forgetClosed(); len(l.ready) != 1 {
+		t.Errorf("%d connections wait, but only one is open", len(l.ready))
+	}
+	if l.readAll(); l.turns != len(conns) {
+		t.Errorf("%d of %d turns have passed", l.turns, len(conns))
+	}
+}
