@@ -90,6 +90,9 @@ func (c *Chat) Handle(event uplink.Event) {
 		public := c.with(Everyone)
 		public.before = oldest(e)
 		c.quote(public, e)
+		if _, end := public.Span(); public.Unread == 0 {
+			public.See(end)
+		}
 	}
 }
 

@@ -155,3 +155,42 @@ func caughtUp(width, height int) *model {
 	}
 	return m
 }
+
+// The user has missed the lines from 60 on.
+func TestOldMarkGivesWay(t *testing.T) {
+	for name, c := range map[string]struct {
+		missed int
+		keys   string
+	}{"it was in sight": {1, ""}, "the user has been there": {30, "^t<esc>"}} {
+		t.Run(name, func(t *testing.T) {
+			m := caughtUp(60, 10)
+			m.Update(tea.BlurMsg{})
+			m.hearLines(20, 20+c.missed)
+			m.Update(tea.FocusMsg{})
+			m.keys(c.keys)
+			for i := 20 + c.missed; i < 60; i++ {
+				m.hearLines(i, i+1)
+			}
+			m.hearLines(60, 100)
+			m.keys("^t")
+			m.shows(t, `new ─\n.*line 60 `)
+		})
+	}
+}
+
+func TestMarkStaysWhileTheUserReadsThere(t *testing.T) {
+	m := caughtUp(60, 10)
+	m.hearLines(20, 60)
+	m.keys("^t")
+	m.hearLines(60, 61)
+	m.keys("<esc>^t")
+	m.shows(t, `new ─\n.*line 20 `)
+}
+
+func TestBacklogIsNotNew(t *testing.T) {
+	m := online(60, 10)
+	m.Update(batch{make(uplink.Backlog, 30), client.Message{Sender: "bob", Text: "hi"}})
+	if m.tab().marker != noMarker {
+		t.Errorf("the mark is at entry %d", m.tab().marker)
+	}
+}

@@ -52,6 +52,7 @@ type tab struct {
 	history []string // entered lines, oldest first; a shared one would offer private lines to everyone
 	marker  int      // the user stopped reading before this entry
 	behind  bool     // there have been unread messages since the marker was set
+	visited bool     // the user has seen the marker's place
 }
 
 const noMarker = math.MinInt
@@ -169,10 +170,12 @@ func (m *model) obscured() bool {
 // markRead counts visible entries as read.
 func (m *model) markRead() {
 	if !m.away && m.chatWidth > 0 && !m.obscured() {
-		// More have come than fit. An older mark stays, because the user may not have been there yet.
-		if t := m.tab(); t.marker == noMarker && m.Current.Unread > 0 && m.Current.Read < t.start().item {
+		// More have come than fit. An older mark stays until the user has been there.
+		t := m.tab()
+		if (t.marker == noMarker || t.visited) && m.Current.Unread > 0 && m.Current.Read < t.start().item {
 			m.markBehind()
 		}
+		t.visited = t.visited || t.marker != noMarker && t.start().item <= t.marker && !t.held
 		_, seen := m.Current.Span()
 		if m.tab().held {
 			_, seen = m.tab().visible()
@@ -190,9 +193,9 @@ func (m *model) markBehind() {
 			continue // markRead decides when the rows are back
 		}
 		if conv.Unread > 0 && !t.behind {
-			t.marker = conv.Read
+			t.marker, t.visited = conv.Read, false
 		}
-		t.behind = conv.Unread > 0
+		t.behind = conv.Unread > 0 || t.behind && t.held
 	}
 	maps.DeleteFunc(m.tabs, func(conv *chat.Conversation, _ *tab) bool { return !slices.Contains(m.Conversations, conv) })
 }
@@ -201,7 +204,7 @@ func (m *model) markBehind() {
 func (m *model) toMarker() {
 	t := m.tab()
 	t.jump(place{item: t.marker})
-	t.behind = true
+	t.behind, t.visited = true, true
 }
 
 // commands returns the commands that only the full screen has.
