@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"parley/internal/conform"
 	"parley/internal/conform/report"
@@ -20,7 +21,7 @@ import (
 var pagesText string
 
 // pages are the templates "class" and "student".
-var pages = template.Must(template.New("").Funcs(template.FuncMap{"page": pageOf}).Parse(pagesText))
+var pages = template.Must(template.New("").Funcs(template.FuncMap{"page": pageOf, "visible": visible}).Parse(pagesText))
 
 const index = "index.html"
 
@@ -28,6 +29,15 @@ const index = "index.html"
 // something in an address.
 func pageOf(student string) template.URL {
 	return template.URL("./" + url.PathEscape(student) + "/" + index) //nolint:gosec // it is escaped
+}
+
+// visible escapes the control characters in a program's output. It keeps lines and indents.
+func visible(text string) string {
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\t", "    ").Replace(text), "\n")
+	for i, line := range lines {
+		lines[i] = proto.Visible(line)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // writePages writes a page for each student, and one for the class if it is complete.
