@@ -20,13 +20,16 @@ type Greeting struct {
 	prompt string // the part without an LF
 }
 
-// maxGreeting limits the lines of a greeting.
-const maxGreeting = 100
+// The limits of a greeting.
+const (
+	maxGreeting      = 100 // lines
+	maxGreetingBytes = 64 << 10
+)
 
 // Greeting reads until nothing comes for [Silence]. It does not judge whether the
 // connection ends.
 func (p *Peer) Greeting() (g Greeting) {
-	for g.lines < maxGreeting {
+	for g.lines < maxGreeting && len(g.Text) < maxGreetingBytes {
 		line, ok := p.Line(Silence)
 		if !ok {
 			break

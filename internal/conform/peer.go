@@ -234,10 +234,10 @@ func (p *Peer) overlook(line string) (corrected string, counts bool) {
 	for _, o := range p.t.habits {
 		h := o.Habit
 		switch {
+		case h.Drop != nil && h.Drop(line): // a notice may come before the greeting
+			return "", false
 		case p.first < h.First && !p.t.isForeign(line):
 			p.first++
-			return "", false
-		case h.Drop != nil && h.Drop(line):
 			return "", false
 		case h.Read != nil:
 			line = h.Read(line)

@@ -2,7 +2,6 @@ package chat
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -364,8 +363,10 @@ func reaches(t *conform.ServerT, alice, bob *conform.Peer) bool {
 // no longer a coincidence.
 const noticeRounds = 5
 
-// nameInNotice matches given names and those of the checker, which all have a digit.
-var nameInNotice = regexp.MustCompile(`\S*\d\S*`)
+// shapeOf returns a notice without given names and those of the checker, which all have a digit.
+func shapeOf(line string) string {
+	return strings.Join(slices.DeleteFunc(strings.Fields(line), func(word string) bool { return strings.ContainsAny(word, "0123456789") }), " ")
+}
 
 // bareNotices returns the lines that alice, who has sent nothing, gets while others come or go. They
 // are no messages, so other checks would take them for answers. joined is what she has
@@ -392,10 +393,12 @@ func withNotices(g conform.Greeting, notices []string) conform.Habit {
 	if h.Says += ", and " + says; g.Text == "" {
 		h.Says = says
 	}
-	shape := func(line string) string { return nameInNotice.ReplaceAllString(strings.TrimSpace(line), "") }
-	h.Drop = func(line string) bool {
-		return slices.ContainsFunc(notices, func(notice string) bool { return shape(notice) == shape(line) })
+	shapes := make(map[string]bool)
+	for _, notice := range notices {
+		shapes[shapeOf(notice)] = true
 	}
+	h.Drop = func(line string) bool { return shapes[shapeOf(line)] }
+	h.First = keptLines(h, conform.Greeting{Text: g.Text[:strings.LastIndexByte(g.Text, '\n')+1]}) // without the prompt
 	return h
 }
 

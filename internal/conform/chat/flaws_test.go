@@ -117,7 +117,7 @@ func TestLateMembersWithoutAnswers(t *testing.T) {
 }
 
 func TestNoticeFailsOneCheck(t *testing.T) {
-	for _, flaw := range []string{"announces-connections", "announces-departures", "greets-and-announces-connections"} {
+	for _, flaw := range []string{"announces-connections", "announces-departures", "greets-and-announces-connections", "greets-late-and-announces-connections"} {
 		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"msg-reaches-others", "login"}}
 		for _, r := range run(t, chat.Checks(), opts).Results {
 			if (r.Status == conform.Failed || r.Status == conform.Skipped) != (r.Check.ID == "no-greeting") {
@@ -128,7 +128,7 @@ func TestNoticeFailsOneCheck(t *testing.T) {
 }
 
 func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
-	for _, flaw := range []string{"announces-logins", "welcomes-logins"} {
+	for _, flaw := range []string{"announces-logins", "announces-logouts", "welcomes-logins"} {
 		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"name-taken", "privmsg-delivered"}}
 		for _, r := range run(t, chat.Checks(), opts).Results {
 			if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == "login") || failed && r.Cause == "" {

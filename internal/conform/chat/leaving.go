@@ -194,6 +194,7 @@ func browserRefused(t *conform.ServerT) {
 		browser.SendTogether("POST / HTTP/"+version+"\r", "Host: localhost\r", "\r", "msg "+t.Text("forged"))
 		browser.ExpectLine(notSupported)
 		browser.Ended()
+		browser.TrySend("msg " + t.Text("forged later") + "\n") // the body may have its own segment
 	}
 	secure := t.Dial("edge")
 	t.Note("The first message of TLS may contain commands too.")
@@ -205,6 +206,7 @@ func browserRefused(t *conform.ServerT) {
 	secure.SendParts("\x16", "\x03")
 	secure.ExpectLine(notSupported)
 	secure.Ended()
+	secure.TrySend("\nmsg " + t.Text("forged later") + "\n")
 	t.Note("A request to a relay or a peer of WebRTC may contain commands as well.")
 	for i, opening := range []string{"\x00\x03\x00\x20", "\x01\x64\x00\x01"} {
 		caller := t.Dial(fmt.Sprint("opera", i+1))

@@ -155,14 +155,15 @@ func loginAccepted(t *conform.ServerT) {
 	isNotice := func(line string) bool { return strings.Contains(line, alice.Name) && !otherAnswer.MatchString(line) }
 	alice.PassOver(isNotice)
 	alice.Quiet()
+	alice.Leave()
 	bob.PassOver(isNotice)
 	bob.Greeting()
 	notices := slices.DeleteFunc(slices.Concat(alice.Overheard(), bob.Overheard()), func(line string) bool { return !isNotice(line) })
 	if len(notices) > 0 {
 		h := withNotices(conform.Greeting{}, notices)
-		h.Says = "the notices about logins"
+		h.Says = "the notices about clients with a login"
 		t.Overlook(h)
-		t.FailBecause("it announces each login: a client takes that line for the answer to its next command", conform.ExtraLine,
+		t.FailBecause("it announces who logs in, or leaves after that: a client takes that line for the answer to its next command", conform.ExtraLine,
 			"`loginok` to alice, and no other line to anybody", "the server also sent %s", conform.Quote(notices[0]+"\n"))
 	}
 }

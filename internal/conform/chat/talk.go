@@ -268,9 +268,15 @@ func overlookSilence(t *conform.ServerT, p *conform.Peer, command string) (why s
 	return "it sends no `msgok` after `" + command + "`: a client that waits for it hangs"
 }
 
+// maxAnswer limits the bytes of an overlooked answer, because comparing it can take quadratic time.
+const maxAnswer = 500
+
 // overlookLine makes other checks accept the line got instead of the right answer. name may be
 // part of it. overlookLine returns the cause.
 func overlookLine(t *conform.ServerT, got, right, name string) (why string) {
+	if len(got) > maxAnswer {
+		return ""
+	}
 	form, says := regexp.QuoteMeta(string([]rune(got))), got // a regexp must be UTF-8, an answer need not be
 	if name != "" {
 		form, says = strings.ReplaceAll(form, name, "[A-Za-z0-9]+"), strings.ReplaceAll(got, name, "…")

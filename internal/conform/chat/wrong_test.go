@@ -98,6 +98,12 @@ func (w *wrong) enter(conn net.Conn) *guest {
 	if w.flaw == "greets-and-announces-connections" {
 		g.out <- "Welcome"
 	}
+	if w.flaw == "greets-late-and-announces-connections" {
+		if w.given > 4 { // after no-greeting, a notice overtakes each greeting
+			g.out <- "user0 has joined"
+		}
+		g.out <- "Welcome"
+	}
 	if strings.HasSuffix(w.flaw, "announces-connections") {
 		for _, other := range w.guests {
 			other.out <- g.name + " has joined"
@@ -169,7 +175,7 @@ func (w *wrong) serve(g *guest) {
 		defer w.mu.Unlock()
 		w.guests = slices.DeleteFunc(w.guests, func(other *guest) bool { return other == g })
 		close(g.out)
-		if w.flaw == "announces-departures" {
+		if w.flaw == "announces-departures" || w.flaw == "announces-logouts" && g.authorized {
 			for _, other := range w.guests {
 				other.out <- g.name + " has left"
 			}

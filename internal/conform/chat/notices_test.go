@@ -1,0 +1,21 @@
+package chat
+
+import (
+	"strings"
+	"testing"
+
+	"parley/internal/conform"
+)
+
+// Neither --limit nor Ctrl+C can end this work.
+func TestLongNoticesTakeLittleWork(t *testing.T) {
+	long := strings.Repeat(" a1", 1000) + "\n"
+	var notices []string
+	for i := range 200 {
+		notices = append(notices, strings.Repeat("x", i)+long)
+	}
+	g := conform.Greeting{Text: strings.Repeat("y"+long, 100)}
+	if n := testing.AllocsPerRun(1, func() { keptLines(withNotices(g, notices), g) }); n > 5000 {
+		t.Errorf("%v allocations: it seems to compare each line with each notice", n)
+	}
+}
