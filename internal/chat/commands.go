@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"parley/client"
 	"parley/internal/chat/uplink"
@@ -123,9 +124,14 @@ func Split(text string) (word, rest string) {
 }
 
 // IsCommand reports whether a typed line is a command. Two slashes begin a message. So does
-// a space, except before /msg: that slip would publish a private message.
+// a space or an invisible character, except before /msg: that slip would publish a private message.
 func IsCommand(line string) bool {
-	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//") || strings.HasPrefix(strings.TrimSpace(line), "/msg ")
+	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//") || strings.HasPrefix(TrimCommand(line), "/msg ")
+}
+
+// TrimCommand removes the spaces around a command, and invisible characters before it.
+func TrimCommand(line string) string {
+	return strings.TrimSpace(strings.TrimLeftFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }))
 }
 
 // CutCommand returns the part of an input that one Enter takes: a command, or the lines before
@@ -146,7 +152,7 @@ func CutCommand(input string) (first, rest string) {
 func (c *Chat) Enter(line string) error {
 	switch {
 	case IsCommand(line):
-		return c.run(Split(strings.TrimSpace(line)[1:]))
+		return c.run(Split(TrimCommand(line)[1:]))
 	case strings.TrimSpace(line) == "":
 	case c.Current.Partner == Results:
 		return c.run("search", line)

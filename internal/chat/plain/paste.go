@@ -96,7 +96,7 @@ func (d *display) submit(line string) error {
 		return nil
 	}
 	d.editor.SetDefault(d.pastes.show(rest))
-	if command, args := chat.Split(strings.TrimSpace(first)); command == "/msg" && chat.IsCommand(line) {
+	if command, args := chat.Split(chat.TrimCommand(first)); command == "/msg" && chat.IsCommand(line) {
 		name, _ := chat.Split(args)
 		return d.Enter("/msg " + name) // the rest may be for the same person
 	}

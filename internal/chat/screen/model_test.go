@@ -443,6 +443,7 @@ func TestPrivateTextStaysPrivate(t *testing.T) {
 		"^nsecret<enter>^n<up><enter>",
 		"^nsecret^c^n<up><enter>",
 		" /msg bob secret<enter>",
+		"\ufeff\u200b/msg bob secret<enter>",
 	} {
 		m := online(80, 24)
 		m.hear("privmsg", "bob", "hi")
