@@ -4,17 +4,21 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/spf13/pflag"
 )
 
 // Many clients flood a real server that has a small limit. They send private messages that
@@ -90,6 +94,18 @@ func serveForTest(t *testing.T, flags ...string) (addrs map[string]string) {
 		addrs[service] = address
 	}
 	return addrs
+}
+
+func TestRaisedMemoryLimitIsLogged(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(4 << 30))
+	for outbox, warns := range map[int]bool{1 << 20: false, 1 << 30: true} {
+		var log strings.Builder
+		f := serveFlags{settings: settings{flags: new(pflag.FlagSet)}}
+		f.opts.OutboxLimit, f.opts.Log = outbox, slog.New(slog.NewTextHandler(&log, nil))
+		if f.limitMemory(true); strings.Contains(log.String(), "--outbox-limit") != warns {
+			t.Errorf("outboxes of %d bytes: the log has %q", outbox, &log)
+		}
+	}
 }
 
 var runtimeMemory = regexp.MustCompile(`(?m)^(go_memstats_sys_bytes|go_memstats_heap_released_bytes) (\S+)$`)

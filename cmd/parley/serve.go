@@ -159,13 +159,13 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	if err := f.read(w.environ); err != nil {
 		return err
 	}
-	f.limitMemory(w.getenv("GOMEMLIMIT") != "")
 	signal.Ignore(syscall.SIGPIPE) // else the server dies with the program that reads its log
 	log := newLogWriter(w.err)
 	defer log.close()
 	hangups, level := catchHangups(), new(slog.LevelVar)
 	level.Set(f.level())
 	f.opts.Log = f.logger(log, level)
+	f.limitMemory(w.getenv("GOMEMLIMIT") != "")
 	boardPath := f.openBoard()
 	f.opts.Starting = ctx // see interruptible
 	srv, err := listen(f.opts)
@@ -238,6 +238,10 @@ func (f *serveFlags) limitMemory(hasRuntimeLimit bool) {
 			limit = int64(server.DefaultMemoryLimit())
 		}
 		f.opts.MemoryLimit = max(int(limit), server.LeastMemoryLimit(f.opts.OutboxLimit))
+		if f.opts.MemoryLimit > int(limit) {
+			f.opts.Log.Warn("the memory limit is raised above its default: give the server more memory, or lower --outbox-limit",
+				"default", limit, "limit", f.opts.MemoryLimit)
+		}
 	}
 	if !hasRuntimeLimit && f.opts.MemoryLimit > 0 {
 		debug.SetMemoryLimit(int64(f.opts.MemoryLimit))
