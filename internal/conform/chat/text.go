@@ -96,6 +96,7 @@ var text = []*conform.Check{
 			}
 			replacedInPrivate(t, peers, "\u2028\u2029")
 			replacedInInbox(t, "\u2028\u2029")
+			splitSeparator(t, peers[0], peers[1])
 		},
 	},
 	{
@@ -112,6 +113,22 @@ var text = []*conform.Check{
 		Needs:      []string{"msg-reaches-others"},
 		TestServer: textBroken,
 	},
+}
+
+// splitSeparator fails the check only if the separator arrives. Other checks judge split lines.
+func splitSeparator(t *conform.ServerT, alice, bob *conform.Peer) {
+	alice.Ignore()
+	bob.Ignore()
+	alice.SendParts("msg "+t.Text("split")+" a\xe2", "\x80\xa8b\n")
+	for line := range bob.Lines(t.Timeout()) {
+		if strings.Contains(line, t.Text("split")+" a\u2028") {
+			t.FailBecause("it replaces separators in each read, but one may be split between two reads", conform.WrongLine,
+				"a `?` instead of U+2028", "bob got %s", conform.Quote(line+"\n"))
+		}
+		if strings.Contains(line, t.Text("split")) {
+			return
+		}
+	}
 }
 
 // allArrive sends each of these texts, followed by the check's token, and expects it to

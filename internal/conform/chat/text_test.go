@@ -65,6 +65,30 @@ func TestControlCharactersInCutLines(t *testing.T) {
 	}
 }
 
+// splitConn makes a correct server seem to miss a U+2028 that is split after its first byte.
+type splitConn struct{ leakyConn }
+
+func (c splitConn) Write(p []byte) (int, error) {
+	text := string(p)
+	if start, ok := strings.CutSuffix(text, "\xe2"); ok {
+		text = start + "~"
+	} else if rest, ok := strings.CutPrefix(text, "\x80\xa8"); ok {
+		text = "~~" + rest
+	}
+	return io.WriteString(c.Conn, text)
+}
+
+func TestSplitSeparatorIsChecked(t *testing.T) {
+	opts := conform.Options{Address: parley(t, block), Dialect: conform.DialectParley, Once: true}
+	opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		return splitConn{leakyConn{Conn: conn, harmful: "\u2028"}}, err
+	}
+	if r := runAlone(t, "text-line-separators", opts); r.Status != conform.Failed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // A server that forgets one character of P-9 fails, also if only private messages have it.
 func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 	address := parley(t, block)
