@@ -91,9 +91,9 @@ func TestLogWithoutRoom(t *testing.T) {
 	tb.run(`document.querySelector("#log").style.height = "0"`)
 	tb.do(twoFrames)
 	c.lines(1, 61)
-	const opacity = `getComputedStyle(document.querySelector("#log")).opacity`
-	tb.wait(`document.title === "(60) parley" && ` + opacity + ` === "0"`)
+	const visibility = `getComputedStyle(document.querySelector("#log .text")).visibility` // hides it from the keyboard too
+	tb.wait(`document.title === "(60) parley" && ` + visibility + ` === "hidden"`)
 	tb.run(`document.querySelector("#log").style.height = ""`)
-	tb.wait(opacity + ` === "1"`)
+	tb.wait(visibility + ` === "visible"`)
 	tb.wait(`!document.querySelector("#latest").hidden && document.title === "(60) parley"`)
 }
