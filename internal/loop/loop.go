@@ -266,6 +266,7 @@ func (l *Loop) readAll() (writes int) {
 	l.private.full = l.private.lags
 	for i, c := range ready {
 		if l.heard >= sweepSize || l.private.full || l.input >= readSize || answers >= roundSize || l.visits >= roundVisits {
+			clear(ready[:i]) // or the array would keep them after their close
 			l.ready = append(ready[i:], l.ready...)
 			break
 		}

@@ -95,3 +95,17 @@ func TestClosedConnectionsLoseTheirRead(t *testing.T) {
 		t.Errorf("%d of %d turns have passed", l.turns, len(conns))
 	}
 }
+
+// The array of the queue does not keep those who have had their turn.
+//
+// Rules: P-74
+func TestQueueForgetsPastTurns(t *testing.T) {
+	var l Loop
+	for range 2 {
+		(&Conn{loop: &l, peer: &speaker{line: []byte("msg x\n"), publish: func() { l.visits += roundVisits }}}).Hear()
+	}
+	array := l.ready
+	if l.readAll(); len(l.ready) != 1 || array[0] != nil {
+		t.Errorf("%d connections wait, and the array begins with %p", len(l.ready), array[0])
+	}
+}
