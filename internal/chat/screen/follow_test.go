@@ -194,3 +194,25 @@ func TestBacklogIsNotNew(t *testing.T) {
 		t.Errorf("the mark is at entry %d", m.tab().marker)
 	}
 }
+
+// The user has missed the lines from 60 on, and has reached the older mark without Ctrl+T.
+func TestMarkGivesWayAfterScrolling(t *testing.T) {
+	m := caughtUp(60, 10)
+	m.hearLines(20, 35)
+	m.keys("<pgup><pgup><pgup><esc>")
+	for i := 35; i < 60; i++ {
+		m.hearLines(i, i+1)
+	}
+	m.hearLines(60, 100)
+	m.keys("^t")
+	m.shows(t, `new ─\n.*line 60 `)
+}
+
+func TestSkippedLinesTakeAVisitedMark(t *testing.T) {
+	m := caughtUp(60, 10)
+	m.hearLines(20, 60)
+	m.keys("^t")
+	m.hearLines(60, 100)
+	m.keys("<esc>^t")
+	m.shows(t, `new ─\n.*line 60 `)
+}

@@ -173,13 +173,14 @@ func (m *model) markRead() {
 		// More have come than fit. An older mark stays until the user has been there.
 		t := m.tab()
 		if (t.marker == noMarker || t.visited) && m.Current.Unread > 0 && m.Current.Read < t.start().item {
+			t.behind = t.behind && !t.visited
 			m.markBehind()
 		}
-		t.visited = t.visited || t.marker != noMarker && t.start().item <= t.marker && !t.held
 		_, seen := m.Current.Span()
 		if m.tab().held {
 			_, seen = m.tab().visible()
 		}
+		t.visited = t.visited || t.start().item <= t.marker && t.marker < seen
 		m.Current.See(seen)
 	}
 	m.markBehind()
