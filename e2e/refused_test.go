@@ -53,7 +53,7 @@ func TestRefused(t *testing.T) {
 
 // A full server refuses some files of the page, for example if a class opens it at once.
 func TestRefusedFile(t *testing.T) {
-	const noticed = `(({ display, opacity }) => display !== "none" && opacity === "1")(getComputedStyle(document.querySelector("#incomplete")))`
+	const noticed = `(({ display, visibility }) => display !== "none" && visibility === "visible")(getComputedStyle(document.querySelector("#incomplete")))`
 	s := serve(t)
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.pages})
 	for _, file := range []string{"lists.js", "page.css"} {

@@ -187,6 +187,7 @@ export class LogView {
     // A narrow window shows another area, or a keyboard leaves no room. Then the log could not stop at the first new message.
     const cramped = this.#box.classList.toggle("cramped", this.#box.clientHeight <= minHeight);
     this.#inSight &&= !cramped;
+    if (cramped && this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true }); // a hidden link loses the focus
     if (cramped) return;
     const c = this.#chat.conversation(this.#chat.current);
     const switched = c !== this.#conversation;
