@@ -138,6 +138,12 @@ func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
 	}
 }
 
+func TestFarewellIsNoNotice(t *testing.T) {
+	if r := runAlone(t, "login", conform.Options{Address: startWrong(t, "says-goodbye")}); r.Status != conform.Passed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // A stranger may join while the checker's silent client is not in the list yet.
 func TestStrangerIsNotTheSilentClient(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "stranger"), Dialect: conform.DialectParley, Once: true}

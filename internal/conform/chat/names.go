@@ -141,9 +141,14 @@ func login(p *conform.Peer, name, answer string) {
 	p.ExpectLine(answer)
 }
 
+// loginAccepted also finds notices about clients with a login. Other checks would take them for
+// answers, so that cannot wait for no-notices.
 func loginAccepted(t *conform.ServerT) {
 	bob, alice := t.Dial("bob"), t.Connect("alice")
 	bob.Ignore()
+	isNotice := func(line string) bool {
+		return strings.Contains(line, alice.Name) && !otherAnswer.MatchString(line)
+	}
 	alice.Send("login " + alice.Name)
 	alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
 		if got == badFormat {
@@ -151,19 +156,19 @@ func loginAccepted(t *conform.ServerT) {
 		}
 		return overlookWords(t, got, "loginok", alice.Name)
 	}))
-	// Other checks would take a notice for an answer, so it cannot wait for no-notices.
-	isNotice := func(line string) bool { return strings.Contains(line, alice.Name) && !otherAnswer.MatchString(line) }
 	alice.PassOver(isNotice)
 	alice.Quiet()
-	alice.Leave()
+	lines := alice.Overheard()  // a farewell after her EOF is no notice
+	if t.Step() >= leavesFrom { // before that step, a notice of a departure disturbs only no-notices
+		alice.Leave()
+	}
 	bob.PassOver(isNotice)
 	bob.Greeting()
-	notices := slices.DeleteFunc(slices.Concat(alice.Overheard(), bob.Overheard()), func(line string) bool { return !isNotice(line) })
-	if len(notices) > 0 {
+	if notices := slices.DeleteFunc(append(lines, bob.Overheard()...), func(line string) bool { return !isNotice(line) }); len(notices) > 0 {
 		h := withNotices(conform.Greeting{}, notices)
-		h.Says = "the notices about clients with a login"
+		h.Says = "the extra lines about clients with a login"
 		t.Overlook(h)
-		t.FailBecause("it announces who logs in, or leaves after that: a client takes that line for the answer to its next command", conform.ExtraLine,
+		t.FailBecause("it sends an extra line about a client with a login: clients take it for the answer to their next command", conform.ExtraLine,
 			"`loginok` to alice, and no other line to anybody", "the server also sent %s", conform.Quote(notices[0]+"\n"))
 	}
 }

@@ -174,6 +174,9 @@ func (w *wrong) serve(g *guest) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.guests = slices.DeleteFunc(w.guests, func(other *guest) bool { return other == g })
+		if w.flaw == "says-goodbye" {
+			g.out <- "Goodbye, " + g.name
+		}
 		close(g.out)
 		if w.flaw == "announces-departures" || w.flaw == "announces-logouts" && g.authorized {
 			for _, other := range w.guests {
