@@ -158,8 +158,9 @@ func loginAccepted(t *conform.ServerT) {
 	}))
 	alice.PassOver(isNotice)
 	alice.Quiet()
-	lines := alice.Overheard()  // a farewell after her EOF is no notice
-	if t.Step() >= leavesFrom { // before that step, a notice of a departure disturbs only no-notices
+	alice.Silent(conform.Silence) // a second answer can pass for the fence's, and nobody looks after she has left
+	lines := alice.Overheard()    // a farewell after her EOF is no notice
+	if t.Step() >= leavesFrom {   // before that step, a notice of a departure disturbs only no-notices
 		alice.Leave()
 	}
 	bob.PassOver(isNotice)
