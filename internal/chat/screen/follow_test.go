@@ -161,7 +161,11 @@ func TestOldMarkGivesWay(t *testing.T) {
 	for name, c := range map[string]struct {
 		missed int
 		keys   string
-	}{"it was in sight": {1, ""}, "the user has been there": {30, "^t<esc>"}} {
+	}{
+		"it was in sight":             {1, ""},
+		"the user has jumped there":   {30, "^t<esc>"},
+		"the user has scrolled there": {15, "<pgup><pgup><pgup><esc>"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			m := caughtUp(60, 10)
 			m.Update(tea.BlurMsg{})
@@ -193,19 +197,6 @@ func TestBacklogIsNotNew(t *testing.T) {
 	if m.tab().marker != noMarker {
 		t.Errorf("the mark is at entry %d", m.tab().marker)
 	}
-}
-
-// The user has missed the lines from 60 on, and has reached the older mark without Ctrl+T.
-func TestMarkGivesWayAfterScrolling(t *testing.T) {
-	m := caughtUp(60, 10)
-	m.hearLines(20, 35)
-	m.keys("<pgup><pgup><pgup><esc>")
-	for i := 35; i < 60; i++ {
-		m.hearLines(i, i+1)
-	}
-	m.hearLines(60, 100)
-	m.keys("^t")
-	m.shows(t, `new ─\n.*line 60 `)
 }
 
 func TestSkippedLinesTakeAVisitedMark(t *testing.T) {
