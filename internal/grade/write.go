@@ -198,8 +198,8 @@ func (c *Class) WriteGradescope(w io.Writer) error {
 	results := gradescope{Score: s.Points, Output: strings.Join(s.Remarks(), "; ")}
 	if s.Points == nil {
 		for _, g := range s.Grades { // the reports that have these lines end with the container
-			for line := range strings.Lines(g.Printed) {
-				results.Output += "\n" + proto.Visible(strings.TrimRight(line, "\r\n"))
+			if g.Printed != "" {
+				results.Output += "\n" + visible(strings.TrimRight(g.Printed, "\r\n"))
 			}
 		}
 		return report.WriteObject(w, results) // without tests, which Gradescope would add up
