@@ -129,17 +129,24 @@ func TestOneHiddenMessageMovesNoMark(t *testing.T) {
 // The user has missed line 20 and all later ones.
 func TestMarkOfAnAbsenceSurvives(t *testing.T) {
 	for name, c := range map[string]struct {
-		keys  string
-		burst int
-	}{"an open palette": {"?", 0}, "a later burst": {"", 30}} {
+		before, after string
+		later         int
+		last          string
+	}{
+		"an open palette":                        {before: "?"},
+		"a later burst":                          {later: 30},
+		"a message while the user scrolls there": {after: "<pgup>", later: 1},
+		"a message while the user is elsewhere":  {after: "/msg bob<enter>", later: 1, last: "^n"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			m := caughtUp(60, 10)
-			m.keys(c.keys)
+			m.keys(c.before)
 			m.Update(tea.BlurMsg{})
 			m.hearLines(20, 60)
 			m.Update(tea.FocusMsg{})
-			m.hearLines(60, 60+c.burst)
-			m.keys("^t")
+			m.keys(c.after)
+			m.hearLines(60, 60+c.later)
+			m.keys(c.last + "^t")
 			if got := m.tab().start().item; got != 21 {
 				t.Errorf("Ctrl+T goes to entry %d", got)
 			}
@@ -163,6 +170,8 @@ func TestOldMarkGivesWay(t *testing.T) {
 		keys   string
 	}{
 		"it was in sight":             {1, ""},
+		"the user has written":        {30, "hi<enter>"},
+		"the user has sent two lines": {30, "a^jb<enter>"},
 		"the user has jumped there":   {30, "^t<esc>"},
 		"the user has scrolled there": {15, "<pgup><pgup><pgup><esc>"},
 	} {
@@ -194,8 +203,8 @@ func TestMarkStaysWhileTheUserReadsThere(t *testing.T) {
 func TestBacklogIsNotNew(t *testing.T) {
 	m := online(60, 10)
 	m.Update(batch{make(uplink.Backlog, 30), client.Message{Sender: "bob", Text: "hi"}})
-	if m.tab().marker != noMarker {
-		t.Errorf("the mark is at entry %d", m.tab().marker)
+	if k := m.tab().mark; k.stage != absent {
+		t.Errorf("the mark is at entry %d", k.at)
 	}
 }
 

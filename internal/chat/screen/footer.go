@@ -80,7 +80,7 @@ func (m *model) usefulKeys() (keys []string) {
 	} else if len(m.Conversations) > 1 {
 		keys = append(keys, "Ctrl+N next")
 	}
-	if t := m.tab(); t.marker != noMarker && t.marker < t.start().item {
+	if t := m.tab(); t.mark.stage != absent && t.mark.at < t.start().item {
 		keys = append(keys, "Ctrl+T first unread")
 	}
 	if m.wire.open {

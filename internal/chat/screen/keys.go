@@ -127,7 +127,7 @@ func (m *model) submit() {
 			t.held = false
 		}
 		if len(lines) > 0 && !chat.IsCommand(line) {
-			t.marker = noMarker
+			t.mark = mark{}
 		}
 	}
 }
@@ -195,7 +195,7 @@ func (m *model) sendLines(lines []string) (ok bool) {
 	default:
 		m.SendPaste(lines)
 		m.replaceInput("")
-		m.tab().held = false
+		m.tab().held, m.tab().mark = false, mark{}
 		return true
 	}
 	return false

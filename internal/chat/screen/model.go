@@ -1,8 +1,6 @@
 package screen
 
 import (
-	"maps"
-	"math"
 	"slices"
 
 	tea "charm.land/bubbletea/v2"
@@ -10,7 +8,6 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"parley/internal/chat"
-	"parley/internal/chat/uplink"
 )
 
 // mode says where keys go.
@@ -50,12 +47,8 @@ type tab struct {
 	pane
 	input   editor
 	history []string // entered lines, oldest first; a shared one would offer private lines to everyone
-	marker  int      // the user stopped reading before this entry
-	behind  bool     // there have been unread messages since the marker was set
-	visited bool     // the user has seen the marker's place
+	mark    mark
 }
-
-const noMarker = math.MinInt
 
 func newModel(opts Options) *model {
 	opts.Uplink.Trace, opts.Uplink.Backlog = true, backlog
@@ -71,7 +64,7 @@ func (m *model) tab() *tab { return m.tabOf(m.Current) }
 func (m *model) tabOf(conv *chat.Conversation) *tab {
 	t := m.tabs[conv]
 	if t == nil {
-		t = &tab{marker: noMarker, pane: pane{span: conv.Span, rows: m.entryRows}}
+		t = &tab{pane: pane{span: conv.Span, rows: m.entryRows}}
 		m.tabs[conv] = t
 	}
 	t.height = m.paneHeight
@@ -160,54 +153,6 @@ func (m *model) adapt(msg tea.Msg) {
 	m.theme, m.drawn = newTheme(m.profile, m.opts.Background), nil
 }
 
-// obscured reports whether new messages cannot be read for a moment. A popup covers them, or they are
-// those of an outage, which come too fast.
-func (m *model) obscured() bool {
-	return m.mode == choosing || m.mode == confirming || m.hintsHeight() >= m.bodyHeight ||
-		m.Status.State == uplink.Connecting && m.Current.Partner == chat.Everyone
-}
-
-// markRead counts visible entries as read.
-func (m *model) markRead() {
-	if !m.away && m.chatWidth > 0 && !m.obscured() {
-		// More have come than fit. An older mark stays until the user has been there.
-		t := m.tab()
-		if (t.marker == noMarker || t.visited) && m.Current.Unread > 0 && m.Current.Read < t.start().item {
-			t.behind = t.behind && !t.visited
-			m.markBehind()
-		}
-		_, seen := m.Current.Span()
-		if m.tab().held {
-			_, seen = m.tab().visible()
-		}
-		t.visited = t.visited || t.start().item <= t.marker && t.marker < seen
-		m.Current.See(seen)
-	}
-	m.markBehind()
-}
-
-// markBehind marks where the user falls behind.
-func (m *model) markBehind() {
-	for _, conv := range m.Conversations {
-		t := m.tabOf(conv)
-		if conv == m.Current && m.obscured() && !m.away {
-			continue // markRead decides when the rows are back
-		}
-		if conv.Unread > 0 && !t.behind {
-			t.marker, t.visited = conv.Read, false
-		}
-		t.behind = conv.Unread > 0 || t.behind && t.held
-	}
-	maps.DeleteFunc(m.tabs, func(conv *chat.Conversation, _ *tab) bool { return !slices.Contains(m.Conversations, conv) })
-}
-
-// toMarker shows the first unread line. The mark stays there, even if newer messages are unread too.
-func (m *model) toMarker() {
-	t := m.tab()
-	t.jump(place{item: t.marker})
-	t.behind, t.visited = true, true
-}
-
 // commands returns the commands that only the full screen has.
 func (m *model) commands() []chat.Command {
 	alone := func() string { return chat.If(len(m.Conversations) == 1, "there is no other conversation") }
@@ -220,8 +165,8 @@ func (m *model) commands() []chat.Command {
 		Name: "unread", Help: "open the next unread conversation", Key: "Ctrl+G", Run: func(string) { m.Current = m.nextUnread() },
 		Unless: func() string { return chat.If(m.nextUnread() == nil, "you have read all other conversations") },
 	}, {
-		Name: "new", Help: "go to the first unread line", Key: "Ctrl+T", Run: func(string) { m.toMarker() },
-		Unless: func() string { return chat.If(m.tab().marker == noMarker, "you have read everything here") },
+		Name: "new", Help: "go to the first unread line", Key: "Ctrl+T", Run: func(string) { m.tab().toMark() },
+		Unless: func() string { return chat.If(m.tab().mark.stage == absent, "you have read everything here") },
 	}, {
 		Name: "next", Help: "open the next conversation", Key: "Ctrl+N", Unless: alone, Run: func(string) { m.Current = m.neighbour(1) },
 	}, {

@@ -196,7 +196,7 @@ func TestPasteLosesNoSlash(t *testing.T) {
 func TestReaderIsNotMoved(t *testing.T) {
 	m := online(60, 10)
 	m.hearLines(0, chat.MaxEntries)
-	m.keys("<pgup>")
+	m.keys("^t<esc><pgup>") // an unvisited mark would stay
 	before := fmt.Sprint(m.body())
 	m.hearLines(50_000, 50_007)
 	if m.shows(t, "7 new below"); fmt.Sprint(m.body()) != before {

@@ -199,7 +199,7 @@ func (m *model) entryRows(i int) (rows []string) {
 		date := e.At.Format(day)
 		rows = append(rows, spaces((m.chatWidth-len(date))/2)+m.quiet.of(date))
 	}
-	if i == m.tab().marker {
+	if k := m.tab().mark; k.stage != absent && k.at == i {
 		rows = append(rows, m.accent.of(strings.Repeat("─", max(m.chatWidth-6, 0))+" new ─"))
 	}
 	own := slices.Clone(m.cachedMessage(e))
