@@ -46,7 +46,7 @@ func (f *PasteFilter) filter(in string) string {
 		mark = ansi.BracketedPasteEnd
 	}
 	text, rest, found := strings.Cut(in, mark)
-	if f.held = unfinished(text); found || !f.pasting && len(f.held) <= len("\x1b[") { // Esc and Alt+[ are keys
+	if f.held = unfinished(text); found || !f.pasting && f.held == "\x1b" { // Esc is a key
 		f.held = ""
 	}
 	if text = shortCode.ReplaceAllString(strings.TrimSuffix(text, f.held), ""); f.pasting {

@@ -160,6 +160,10 @@ func (m *model) paste(text string) {
 		m.palette.query.insert(strings.Join(lines, " "))
 		return
 	}
+	if m.mode == confirming {
+		m.pasted = append(m.pasted, lines...)
+		return
+	}
 	m.resume()
 	m.notice = ""
 	input := &m.tab().input

@@ -181,6 +181,15 @@ func TestTextDoesNotAnswerAPaste(t *testing.T) {
 	}
 }
 
+func TestSecondPasteJoinsTheFirst(t *testing.T) {
+	for _, second := range []string{"5", "5\n6\n7\n8"} {
+		m := online(80, 24)
+		m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
+		m.Update(tea.PasteMsg{Content: second})
+		m.shows(t, fmt.Sprintf("Send %c lines", second[len(second)-1]))
+	}
+}
+
 func TestPasteLosesNoSlash(t *testing.T) {
 	for _, pastes := range [][]string{{"// a"}, {"// a\nb"}, {"// a\nb\nc\nd"}, {"// ", "a\nb\nc\nd"}} {
 		m := online(80, 24)
