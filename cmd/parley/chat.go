@@ -90,7 +90,10 @@ func (f *chatFlags) run(ctx context.Context, w world, name, address string) (err
 		lines.Terminal = keyboard
 		return plain.Run(ctx, lines)
 	}
-	if err = orAbandon(ctx, func() error { return plain.Run(ctx, lines) }); errors.Is(err, plain.ErrUnsent) {
+	if err = orAbandon(ctx, func() error { return plain.Run(ctx, lines) }); err != nil {
+		leaveNoPaste(ctx, w.in)
+	}
+	if errors.Is(err, plain.ErrUnsent) {
 		return exitError{err, exitFailed}
 	}
 	return failIfRefused(err)

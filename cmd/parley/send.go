@@ -47,7 +47,7 @@ there is no answer.`,
 				return sendLines(ctx, u, to, lines)
 			})
 			if err != nil && cmd.Context().Err() == nil {
-				if count := discardPaste(text, lines); count > 0 {
+				if count := discardPaste(text, lines, terminal.PasteStall); count > 0 {
 					return fmt.Errorf("%w; %s not sent either", err, chat.Count(count, "further line"))
 				}
 			}
@@ -116,16 +116,6 @@ func readLines(from io.Reader) <-chan inputLine {
 		}
 	}()
 	return lines
-}
-
-// discardPaste takes the lines of a terminal until it pauses, and returns their number. Otherwise
-// the shell would run the rest of a paste.
-func discardPaste(from io.Reader, lines func() <-chan inputLine) (count int) {
-	if keyboard := asTerminal(from); keyboard != nil && !terminal.InBackground(keyboard) {
-		count = terminal.DiscardBurst(lines(), terminal.PasteStall)
-		_ = flushKeys(keyboard) // a last line without its line break
-	}
-	return count
 }
 
 // wholeLine is [chat.InputLine], but refuses a line whose end a terminal may have dropped.

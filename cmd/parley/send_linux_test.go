@@ -10,26 +10,32 @@ import (
 	"github.com/creack/pty"
 )
 
-// The shell would run whatever send leaves in the terminal.
-func TestSendLeavesNoPaste(t *testing.T) {
+// The shell would run whatever a command leaves in the terminal.
+func TestCommandsLeaveNoPaste(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)
-	keyboard, stdin, err := pty.Open()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer keyboard.Close()
-	defer stdin.Close()
-	go io.Copy(io.Discard, keyboard) // the echo
-	go keyboard.WriteString("try this:\n" + strings.Repeat("rm -r important\n", 1000) + "rm")
-	send := exec.CommandContext(t.Context(), "parley", "send", "ann@"+address, "--private", "nobody")
-	send.Stdin = stdin
-	if said, _ := send.CombinedOutput(); !strings.Contains(string(said), "incorrect recipient; 1000 further lines") {
-		t.Errorf("it says %q", said)
-	}
-	go keyboard.WriteString("next\n")
-	if left, _ := bufio.NewReader(stdin).ReadString('\n'); left != "next\n" {
-		t.Errorf("the shell gets %q", left)
+	for _, c := range []struct{ args, first, says string }{
+		{"send ann@" + address + " --private nobody", "try this:", "incorrect recipient; 1000 further lines"},
+		{"chat bob@" + address, "\xff\xfeh", "UTF-16"},
+		{"sum 127.0.0.1:1", "2+3", "connect"},
+	} {
+		keyboard, stdin, err := pty.Open()
+		if err != nil {
+			t.Fatal(err)
+		}
+		go io.Copy(io.Discard, keyboard) // the echo
+		go keyboard.WriteString(c.first + "\n" + strings.Repeat("rm -r important\n", 1000) + "rm")
+		command := exec.CommandContext(t.Context(), "parley", strings.Fields(c.args)...)
+		command.Stdin = stdin
+		if said, _ := command.CombinedOutput(); !strings.Contains(string(said), c.says) {
+			t.Errorf("%s says %q", c.args, said)
+		}
+		go keyboard.WriteString("next\n")
+		if left, _ := bufio.NewReader(stdin).ReadString('\n'); left != "next\n" {
+			t.Errorf("after %s, the shell gets %q", c.args, left)
+		}
+		stdin.Close()
+		keyboard.Close()
 	}
 }
 

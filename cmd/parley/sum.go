@@ -35,6 +35,9 @@ Without a SUM it reads them from standard input, one per line.`,
 			opts.Exprs = args
 			switch {
 			case !demo:
+				if len(args) == 0 {
+					defer leaveNoPaste(cmd.Context(), w.in)
+				}
 				return sumError(warmup.Run(cmd.Context(), w.in, w.out, opts))
 			case len(args) > 0:
 				return usagef("--demo chooses its own sums; leave out %s", args[0])

@@ -1,10 +1,14 @@
 package main
 
 import (
+	"context"
 	"io"
 	"os"
+	"time"
 
 	"golang.org/x/term"
+
+	"parley/internal/terminal"
 )
 
 // asTerminal returns a stream's file if it is a terminal, and not just any device.
@@ -29,4 +33,21 @@ func discardTyped(in io.Reader) func() {
 		return nil
 	}
 	return func() { _ = flushKeys(keyboard) } // if it fails, the keys stay visible
+}
+
+// discardPaste takes the lines of a terminal until it pauses, and returns their number. Otherwise
+// the shell would run the rest of a paste. It waits this long for the first line.
+func discardPaste(from io.Reader, lines func() <-chan inputLine, first time.Duration) (count int) {
+	if keyboard := asTerminal(from); keyboard != nil && !terminal.InBackground(keyboard) {
+		count = terminal.DiscardBurst(lines(), first)
+		_ = flushKeys(keyboard) // a last line without its line break
+	}
+	return count
+}
+
+// leaveNoPaste is discardPaste for a command that has stopped reading in. After a signal, it does nothing.
+func leaveNoPaste(ctx context.Context, in io.Reader) {
+	if ctx.Err() == nil {
+		discardPaste(in, func() <-chan inputLine { return readLines(in) }, terminal.PasteGap)
+	}
 }
