@@ -55,17 +55,26 @@ func (p *position) wait(at uint64) <-chan struct{} {
 	return reached
 }
 
+// forget removes a waiter. The position may never get there, and move reads the whole list.
+func (p *position) forget(reached <-chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiting = slices.DeleteFunc(p.waiting, func(w waiter) bool { return w.reached == reached })
+}
+
 // reached waits until a position is at least at. It returns false if the link ends first, or
 // after the time in within.
 func (l *link) reached(p *position, at uint64, within time.Duration) bool {
 	late := time.NewTimer(within)
 	defer late.Stop()
+	reached := p.wait(at)
 	select {
-	case <-p.wait(at):
+	case <-reached:
 		return true
 	case <-late.C:
 	case <-l.ctx.Done():
 	}
+	p.forget(reached)
 	return false
 }
 
