@@ -92,6 +92,18 @@ func TestOverlook(t *testing.T) {
 	}
 }
 
+func TestGreetingHasFewBytes(t *testing.T) {
+	size := 0
+	run(t, serveFirst(t, strings.Repeat(strings.Repeat("x", 9999)+"\n", 50), polite(nil)), check("greeting", func(t *conform.ServerT) {
+		p := t.Dial("alice")
+		p.Ignore()
+		size = strings.Count(p.Greeting().Text, "\n") * 10_000
+	}))
+	if size == 0 || size > 100_000 {
+		t.Errorf("it has read lines of %d bytes", size)
+	}
+}
+
 // If a failed check names no habit, the checks that need it are skipped.
 func TestNothingToOverlook(t *testing.T) {
 	wrong := check("wrong", func(t *conform.ServerT) { t.Fail(conform.WrongLine, "this", "that") })

@@ -75,6 +75,9 @@ type ear struct {
 	torn    []string // lines that nobody has sent
 }
 
+// maxHeard limits the bytes that an ear records. A correct server sends a seventh of that.
+const maxHeard = 1 << 20
+
 // gather connects this many speakers and one listener. Each speaker publishes ten
 // messages of about this length in one segment, all at the same time.
 func gather(t *conform.ServerT, speakers, length int) *gathering {
@@ -120,13 +123,16 @@ func (g *gathering) listen(e *ear, speaker int, within time.Duration) bool {
 	if speaker < 0 {
 		answers = 0
 	}
-	fence, fenced := g.t.Fence(), false
+	fence, fenced, heard := g.t.Fence(), false, 0
 	for line := range e.Lines(within) {
 		if fenced && fence.Is(line) {
 			return true
 		}
 		if text, known := g.take(e, line); known {
 			delete(left, text)
+		}
+		if heard += len(line) + 1; heard > maxHeard {
+			break
 		}
 		if !fenced && len(left) == 0 && e.answers >= answers {
 			e.Send(fence.Command) // anything before its answer is too much

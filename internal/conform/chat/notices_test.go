@@ -19,3 +19,10 @@ func TestLongNoticesTakeLittleWork(t *testing.T) {
 		t.Errorf("%v allocations: it seems to compare each line with each notice", n)
 	}
 }
+
+// Each later line would be compared with it.
+func TestLongAnswerIsNotOverlooked(t *testing.T) {
+	if why := overlookLine(nil, strings.Repeat("1", 16_000), "msgok 1", "1"); why != "" {
+		t.Error(why)
+	}
+}

@@ -1,7 +1,6 @@
 package chat_test
 
 import (
-	"context"
 	"io"
 	"net"
 	"strings"
@@ -54,11 +53,7 @@ func TestControlCharactersInCutLines(t *testing.T) {
 			return line
 		},
 	} {
-		opts := conform.Options{Address: address, Dialect: conform.DialectParley, Once: true}
-		opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-			return cutConn{conn, kept}, err
-		}
+		opts := through(address, func(conn net.Conn) net.Conn { return cutConn{conn, kept} })
 		if r := runAlone(t, "text-control", opts); r.Status != want {
 			t.Errorf("%s, want %s: %s", r.Status, want, r.Message)
 		}
@@ -79,11 +74,7 @@ func (c splitConn) Write(p []byte) (int, error) {
 }
 
 func TestSplitSeparatorIsChecked(t *testing.T) {
-	opts := conform.Options{Address: parley(t, block), Dialect: conform.DialectParley, Once: true}
-	opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		return splitConn{leakyConn{Conn: conn, harmful: "\u2028"}}, err
-	}
+	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return splitConn{leakyConn{Conn: conn, harmful: "\u2028"}} })
 	if r := runAlone(t, "text-line-separators", opts); r.Status != conform.Failed {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
@@ -99,11 +90,7 @@ func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 		{"text-line-separators", "privmsg ", "\u2029"},
 		{"text-line-separators", "msg a\u2028\u2029", "\u2028"}, // the message for an inbox
 	} {
-		opts := conform.Options{Address: address, Dialect: conform.DialectParley, Once: true}
-		opts.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-			return leakyConn{conn, test.command, test.harmful}, err
-		}
+		opts := through(address, func(conn net.Conn) net.Conn { return leakyConn{conn, test.command, test.harmful} })
 		if r := runAlone(t, test.check, opts); r.Status != conform.Failed {
 			t.Errorf("%q after %q: %s %s", test.harmful, test.command, test.check, r.Status)
 		}

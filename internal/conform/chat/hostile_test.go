@@ -1,0 +1,85 @@
+package chat_test
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+)
+
+// through returns options that wrap each connection to a correct server.
+func through(address string, wrap func(net.Conn) net.Conn) conform.Options {
+	return conform.Options{
+		Address: address, Dialect: conform.DialectParley, Once: true,
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			return wrap(conn), err
+		},
+	}
+}
+
+// obedientConn makes a correct server seem to run lines after it has refused a connection.
+type obedientConn struct {
+	net.Conn
+	opening string // only a connection that begins so
+	sent    string
+}
+
+func (c *obedientConn) Write(p []byte) (int, error) {
+	if c.sent += string(p); !strings.HasPrefix(c.sent, c.opening) || !strings.Contains(string(p), "forged later") {
+		return c.Conn.Write(p)
+	}
+	other, err := net.Dial("tcp", c.RemoteAddr().String())
+	if err != nil {
+		return 0, err
+	}
+	defer other.Close()
+	_, _ = io.WriteString(other, strings.TrimSpace(string(p))+"\n")
+	_, err = bufio.NewReader(other).ReadString('\n')
+	return len(p), err
+}
+
+func TestLineAfterARefusalIsChecked(t *testing.T) {
+	address := parley(t, block)
+	for _, opening := range []string{"POST", "\x16\x03"} {
+		r := runAlone(t, "browser-refused", through(address, func(c net.Conn) net.Conn { return &obedientConn{Conn: c, opening: opening} }))
+		if r.Status != conform.Failed || !strings.Contains(r.Message, "forged later") {
+			t.Errorf("%q: %s: %s", opening, r.Status, r.Message)
+		}
+	}
+}
+
+// torrentConn makes a correct server seem to send nonsense without end after the first message.
+type torrentConn struct {
+	net.Conn
+	chosen *atomic.Bool // only one connection gets it
+	begun  bool
+}
+
+func (c *torrentConn) Read(p []byte) (int, error) {
+	if !c.begun {
+		n, err := c.Conn.Read(p)
+		c.begun = strings.Contains(string(p[:n]), " of speaker") && c.chosen.CompareAndSwap(false, true)
+		return n, err
+	}
+	if _, err := c.Write(nil); err != nil { // the checker has closed it
+		return 0, err
+	}
+	<-time.After(time.Millisecond)
+	return copy(p, strings.Repeat("x", 30_000)+"\n"), nil
+}
+
+// The check would otherwise keep all lines until its time is over.
+func TestCrowdKeepsFewTornLines(t *testing.T) {
+	var chosen atomic.Bool
+	r := runAlone(t, "crowd-sender-order", through(parley(t, block), func(c net.Conn) net.Conn { return &torrentConn{Conn: c, chosen: &chosen} }))
+	if r.Status != conform.Skipped || !strings.Contains(r.Message, "whole lines") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
