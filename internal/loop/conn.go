@@ -19,6 +19,8 @@ type link interface {
 	// another read may find more. The error is [errWait], [io.EOF],
 	// [os.ErrDeadlineExceeded] after an idle timeout, or a network error.
 	read(buf []byte) (b []byte, more bool, err error)
+	// drained reports whether read has no bytes to return now.
+	drained() bool
 	// write sends the beginning of iov; all reports whether it could take more.
 	write(iov [][]byte) (n int, all bool, err error)
 	// busy reports whether write must wait for room.
@@ -100,6 +102,10 @@ func (c *Conn) ready(read, write, failed bool) {
 	c.readable = c.readable || read || failed
 	c.writable = c.writable || write || failed
 	c.failed = c.failed || failed
+	// An end without lines before it takes no turn, which can be minutes away behind thousands of senders (P-11).
+	if c.finished && !c.closed && len(c.peer.Waiting()) == 0 && c.link.drained() && c.read(minRead) {
+		c.loop.spoke = append(c.loop.spoke, c)
+	}
 	c.queue()
 	if write || failed || c.finished {
 		c.Touch()

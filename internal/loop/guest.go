@@ -87,6 +87,8 @@ func (g *guest) read(buf []byte) ([]byte, bool, error) {
 	return nil, false, errWait
 }
 
+func (g *guest) drained() bool { return len(g.brought) == 0 }
+
 // write starts a write. It reports success only when the peer has taken everything.
 // Until then the session's state is unchanged, and the session can still be ended.
 func (g *guest) write(iov [][]byte) (n int, all bool, err error) {

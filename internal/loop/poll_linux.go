@@ -179,6 +179,8 @@ func (s *sock) read(buf []byte) ([]byte, bool, error) {
 	return buf[:n], n == len(buf) || s.more, nil
 }
 
+func (s *sock) drained() bool { return !hasBytes(s.fd, unix.SIOCINQ) }
+
 func (s *sock) write(iov [][]byte) (n int, all bool, err error) {
 	var errno unix.Errno
 	size := len(iov[0])
@@ -220,7 +222,7 @@ func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }
 
 func (s *sock) close(_ bool, closed func()) {
 	s.poller.socks[s.fd] = nil
-	if p, ok := s.conn.peer.(interface{ FollowTail(fd uintptr) }); ok && hasOutput(s.fd) {
+	if p, ok := s.conn.peer.(interface{ FollowTail(fd uintptr) }); ok && hasBytes(s.fd, unix.SIOCOUTQ) {
 		p.FollowTail(uintptr(s.fd))
 	}
 	closeFD(s.fd)

@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"io"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -73,6 +74,27 @@ func TestDeliveriesEndARound(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("they spoke in the order %v", got)
+	}
+}
+
+// idler is a peer without lines.
+type idler struct {
+	speaker
+	ended bool
+}
+
+func (p *idler) EOF(time.Time) { p.ended = true }
+
+// Only the end of a guest that has brought nothing else takes no turn.
+//
+// Rules: P-11
+func TestEndOfAGuest(t *testing.T) {
+	for _, brought := range []string{"", "msg x\n"} {
+		p := new(idler)
+		c := Conn{loop: new(Loop), peer: p, link: &guest{brought: []byte(brought), rerr: io.EOF}, finished: true}
+		if c.ready(true, false, false); p.ended != (brought == "") {
+			t.Errorf("after %q, ended is %v", brought, p.ended)
+		}
 	}
 }
 

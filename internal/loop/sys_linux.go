@@ -91,10 +91,11 @@ func hasInput(fd int) bool {
 	return ready > 0 || err != nil
 }
 
-// hasOutput reports whether a socket has output that is unsent or in flight.
-func hasOutput(fd int) bool {
+// hasBytes reports whether a socket has unread input (SIOCINQ), or output that is unsent or in
+// flight (SIOCOUTQ).
+func hasBytes(fd int, queue uintptr) bool {
 	var size int32
-	_, _, _ = unix.RawSyscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCOUTQ, uintptr(unsafe.Pointer(&size)))
+	_, _, _ = unix.RawSyscall(unix.SYS_IOCTL, uintptr(fd), queue, uintptr(unsafe.Pointer(&size)))
 	return size > 0
 }
 
