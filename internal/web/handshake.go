@@ -28,6 +28,12 @@ func upgrade(w http.ResponseWriter, r *http.Request) (nc net.Conn, early []byte,
 	case err != nil || len(key) != 16:
 		http.Error(w, "the Sec-WebSocket-Key is not 16 bytes in base64", http.StatusBadRequest)
 		return nil, nil, false
+	case r.TLS != nil && r.Context().Err() != nil:
+		// TLS can return a request together with an error. Hijack may then fail, after which Go's
+		// server never closes the connection, and its place would be lost.
+		header.Set("Connection", "close")
+		http.Error(w, "the connection has failed or ended before the upgrade", http.StatusBadRequest)
+		return nil, nil, false
 	}
 	nc, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
