@@ -29,7 +29,10 @@ func (s *Server) administration(name, address string, pages http.Handler, known 
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
 		visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
-	svc.http = s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout, svc.unused.track)
+	svc.http = s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout, func(nc net.Conn, state http.ConnState) {
+		ignoreBody(nc, state)
+		svc.unused.track(nc, state)
+	})
 	return svc
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -186,6 +187,7 @@ func TestAdminUnusedConnections(t *testing.T) {
 		"silent":   "",
 		"refused":  "GET / HTTP/1.1\r\nHost: evil.example\r\n\r\n",
 		"answered": "GET /healthz HTTP/1.1\r\nHost: 10.0.0.5\r\n\r\n",
+		"no body":  "GET /healthz HTTP/1.1\r\nHost: 10.0.0.5\r\nContent-Length: 99\r\n\r\n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := options()
@@ -193,7 +195,10 @@ func TestAdminUnusedConnections(t *testing.T) {
 			_, addrs := start(t, opts)
 			for range 40 {
 				if conn := sendHTTP(t, addrs["admin"], request); request != "" {
-					_, _ = bufio.NewReader(conn).ReadString('\n')
+					_ = conn.SetReadDeadline(time.Now().Add(9 * time.Second)) // a request may take 10 s
+					if _, err := bufio.NewReader(conn).ReadString('\n'); os.IsTimeout(err) {
+						t.Fatal("the request holds its place")
+					}
 				}
 			}
 			if status, _ := get(t, addrs["admin"], "/healthz"); status != http.StatusOK {

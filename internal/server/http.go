@@ -46,6 +46,14 @@ func (s *Server) newHTTP(handler http.Handler, answer time.Duration, changed fun
 	}
 }
 
+// ignoreBody keeps Go's server from waiting for the body of a request; no page needs one. A handler
+// could not do this, because Go answers some requests by itself, such as OPTIONS *.
+func ignoreBody(nc net.Conn, state http.ConnState) {
+	if state == http.StateActive {
+		_ = nc.SetReadDeadline(time.Now()) // the header has come; without a body, Go lifts this again
+	}
+}
+
 // visits is the listener of an HTTP server. It has its own gate, so HTTP never
 // takes a place from the chat.
 type visits struct {

@@ -140,12 +140,11 @@ func (svc *service) trustProxies() {
 	})
 }
 
-// ignoreBodies keeps Go's server from waiting for the body of a request through a proxy. No page
-// needs one, and a client that withholds it would occupy a connection of the proxy. A handler could
-// not do this, because Go answers some requests by itself, such as OPTIONS *.
+// ignoreBodies is [ignoreBody] for requests through a proxy. A client that withholds a body would
+// occupy a connection of the proxy.
 func (s *Server) ignoreBodies(nc net.Conn, state http.ConnState) {
-	if state == http.StateActive && s.proxies.HTTP.Contains(remoteOf(visitorOf(nc).Patient).Addr()) {
-		_ = nc.SetReadDeadline(time.Now()) // the header has come; without a body, Go lifts this again
+	if s.proxies.HTTP.Contains(remoteOf(visitorOf(nc).Patient).Addr()) {
+		ignoreBody(nc, state)
 	}
 }
 
