@@ -9,9 +9,8 @@ mkdir build
 
 # Tests often wait, and they need a processor at once when the wait is over. The other steps only
 # compute. So these run next to the tests at a low priority, and their output follows at the end.
-tests="page race plain lab e2e"
 background="format lint words vet cross packages bench fuzz sim"
-steps="debian mod $tests $background"
+steps="debian mod page race plain lab e2e $background"
 
 for name in ${SKIP-}; do
 	case " $steps " in
@@ -70,7 +69,16 @@ set +m
 trap 'kill -- -$job 2>/dev/null' EXIT
 renice -n 10 -g $job &>/dev/null
 echo "== in the background: $background; see build/background.log"
-run $tests
+run page race
+# The remaining tests wait for half of their time, so they run in two lanes.
+set -m
+run plain lab &>build/lane.log &
+lane=$!
+set +m
+trap 'kill -- -$job -$lane 2>/dev/null' EXIT
+run e2e
+wait $lane || record fail lane
+cat build/lane.log
 renice -n "$(nice)" -g $job &>/dev/null # only root may raise it again
 wait $job || record fail background
 trap - EXIT
