@@ -25,6 +25,7 @@ type Peer struct {
 	skips     func(line string) bool // lines that do not matter to the check; may be nil
 	overheard []string               // skipped lines, until [Peer.Overheard]
 	first     int                    // lines overlooked as a greeting; see [Habit]
+	trailer   []Want                 // lines to drop if they come next; see [Habit]
 	ignored   bool                   // further lines do not matter
 
 	answers func(line string) (answer string, ok bool) // see [Peer.Answer]
@@ -243,5 +244,20 @@ func (p *Peer) overlook(line string) (corrected string, counts bool) {
 			line = h.Read(line)
 		}
 	}
-	return line, true
+	return line, p.t.isMessage(line) || !p.trails(line)
+}
+
+// trails reports whether a line that is no message belongs to the trailer of the last answer.
+func (p *Peer) trails(line string) bool {
+	if len(p.trailer) > 0 && p.trailer[0].Is(line) {
+		p.trailer = p.trailer[1:]
+		return true
+	}
+	p.trailer = nil
+	for _, o := range p.t.habits {
+		if o.Habit.Trailer != nil && p.trailer == nil {
+			p.trailer = o.Habit.Trailer(line)
+		}
+	}
+	return false
 }

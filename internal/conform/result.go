@@ -178,6 +178,9 @@ type Habit struct {
 
 	Delimiter byte // ends each line instead of the LF; may be 0
 
+	// Trailer returns the lines to drop if they follow an answer, in their order. It may be nil.
+	Trailer func(answer string) []Want
+
 	// Unanswered returns the answer that a sent line should get but never gets, or "". It may
 	// be nil.
 	Unanswered func(sent string) (answer string)

@@ -169,7 +169,7 @@ func answers(t *conform.ServerT) {
 		t.FailBecause(overlookError(t, alice, line), conform.WrongLine, expected, "alice got %s", conform.Quote(line+"\n"))
 	}
 	if next, ok := filled(alice, conform.Silence); ok {
-		overlookMore(t, alice, next)
+		overlookMore(t, alice, line, next)
 		t.FailBecause("a second line follows the answer: a client takes it for the answer to its next command", conform.ExtraLine, expected,
 			"after it, alice got %s", conform.Quote(next+"\n"))
 	}
@@ -239,14 +239,18 @@ func begins(command, word string) *conform.Fence {
 }
 
 // overlookMore makes other checks overlook the lines after the answer to help: next and
-// those that follow. It does nothing if one of them could answer another command.
-func overlookMore(t *conform.ServerT, p *conform.Peer, next string) {
+// those that follow. If one of them could answer a command, they are only a trailer.
+func overlookMore(t *conform.ServerT, p *conform.Peer, answer, next string) {
 	var more []string
 	for ok := true; ok; next, ok = filled(p, conform.Silence) {
-		if conform.IsHelp(next) || isMessage(next) || len(more) == maxLines {
+		if isMessage(next) || len(more) == maxLines {
 			return
 		}
 		more = append(more, next)
+	}
+	if slices.ContainsFunc(more, conform.IsHelp) {
+		t.Overlook(withTrailer(conform.Habit{}, answer, more))
+		return
 	}
 	t.Overlook(conform.Habit{
 		Says: fmt.Sprintf("each of the lines %s", conform.Quote(strings.Join(more, "\n")+"\n")),

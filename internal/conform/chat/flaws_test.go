@@ -138,6 +138,29 @@ func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
 	}
 }
 
+// The extra line looks like an answer, which other checks must still get.
+func TestTrailerFailsOneCheck(t *testing.T) {
+	for command, check := range map[string]string{
+		"help": "answers", "msg": "msg-answered", "login": "login", "users": "users", "privmsg": "privmsg-delivered",
+	} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself"}
+			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, "error-after-"+command), Only: only}).Results {
+				if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == check) || failed && r.Cause == "" {
+					t.Errorf("%s %s: %s; cause: %q", r.Check.ID, r.Status, r.Message, r.Cause)
+				}
+			}
+		})
+	}
+}
+
+func TestNoticeOfLogoutBeforeItsStep(t *testing.T) {
+	if r := runAlone(t, "login", conform.Options{Address: startWrong(t, "announces-logouts"), Step: 18}); r.Habit == nil {
+		t.Errorf("%s, and nothing is overlooked", r.Status)
+	}
+}
+
 func TestFarewellIsNoNotice(t *testing.T) {
 	if r := runAlone(t, "login", conform.Options{Address: startWrong(t, "says-goodbye")}); r.Status != conform.Passed {
 		t.Errorf("%s: %s", r.Status, r.Message)

@@ -157,17 +157,25 @@ func loginAccepted(t *conform.ServerT) {
 		return overlookWords(t, got, "loginok", alice.Name)
 	}))
 	alice.PassOver(isNotice)
-	alice.Quiet()
-	alice.Silent(conform.Silence) // a second answer can pass for the fence's, and nobody looks after she has left
-	lines := alice.Overheard()    // a farewell after her EOF is no notice
-	if t.Step() >= leavesFrom {   // before that step, a notice of a departure disturbs only no-notices
-		alice.Leave()
+	more := trailer(alice)
+	if len(more) == 0 {
+		alice.Quiet()
 	}
+	lines := alice.Overheard() // a farewell after her EOF is no notice
+	alice.Leave()
 	bob.PassOver(isNotice)
 	bob.Greeting()
-	if notices := slices.DeleteFunc(append(lines, bob.Overheard()...), func(line string) bool { return !isNotice(line) }); len(notices) > 0 {
-		h := withNotices(conform.Greeting{}, notices)
+	notices := slices.DeleteFunc(append(lines, bob.Overheard()...), func(line string) bool { return !isNotice(line) })
+	var h conform.Habit
+	if len(notices) > 0 {
+		h = withNotices(conform.Greeting{}, notices)
 		h.Says = "the extra lines about clients with a login"
+	}
+	if len(more) > 0 {
+		t.Overlook(withTrailer(h, "loginok", more))
+		failTrailer(t, alice, "loginok", more[0])
+	}
+	if len(notices) > 0 {
 		t.Overlook(h)
 		t.FailBecause("it sends an extra line about a client with a login: clients take it for the answer to their next command", conform.ExtraLine,
 			"`loginok` to alice, and no other line to anybody", "the server also sent %s", conform.Quote(notices[0]+"\n"))

@@ -119,7 +119,7 @@ func msgAnswered(t *conform.ServerT) {
 	alice := t.Connect("alice")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + t.Text("is anybody here?"))
-	alice.Expect(msgok.Because(func(got string) string {
+	line := alice.Expect(msgok.Because(func(got string) string {
 		if got == "msgok" {
 			t.Learn(noNumber)
 			return overlookNoNumber(t)
@@ -137,6 +137,7 @@ func msgAnswered(t *conform.ServerT) {
 		t.Learn(noAnswer)
 		return overlookSilence(t, alice, "msg")
 	}))
+	noTrailer(t, alice, line)
 }
 
 // overlookAnswer is overlookLine for a server that answers each message with the line got, in

@@ -155,6 +155,9 @@ func (w *wrong) serve(g *guest) {
 		if answer != "" {
 			g.out <- answer
 		}
+		if command, ok := strings.CutPrefix(w.flaw, "error-after-"); ok && strings.HasPrefix(line, command) && !strings.Contains(answer, "err") {
+			g.out <- "cmderr command not supported"
+		}
 		w.mu.Unlock()
 	}
 	if w.flaw == "dies-at-a-long-line" && errors.Is(lines.Err(), bufio.ErrTooLong) {
