@@ -26,6 +26,7 @@ type Patient struct {
 
 	closing sync.Once
 	read    atomic.Int64 // bytes since the read deadline was set
+	failed  atomic.Bool  // the last read has failed
 
 	mu     sync.Mutex // guards all below
 	limit  time.Time  // the deadline that the caller set; zero is none
@@ -41,12 +42,14 @@ func (p *Patient) Read(b []byte) (int, error) {
 	if p.MaxRead > 0 {
 		left := p.MaxRead - int(p.read.Load())
 		if left <= 0 {
+			p.failed.Store(true)
 			return 0, errMaxRead
 		}
 		b = b[:min(len(b), left, secureRead)]
 	}
 	n, err := p.Conn.Read(b)
 	p.read.Add(int64(n))
+	p.failed.Store(err != nil)
 	if n > 0 && p.Share != nil && !p.Share.Wait(n) {
 		return 0, net.ErrClosed
 	}
@@ -67,9 +70,12 @@ func (p *Patient) Restrict(n int) error {
 	return nil
 }
 
-// SetReadDeadline also allows another MaxRead bytes.
+// SetReadDeadline also allows another MaxRead bytes, unless it interrupts a read or the last one has
+// failed. TLS keeps what such a read has collected, and an HTTP server interrupts one for each answer.
 func (p *Patient) SetReadDeadline(t time.Time) error {
-	p.read.Store(0)
+	if !p.failed.Load() && (t.IsZero() || t.After(time.Now())) {
+		p.read.Store(0)
+	}
 	return p.Conn.SetReadDeadline(t)
 }
 
