@@ -39,6 +39,7 @@ var framing = []*conform.Check{
 		TestServer: func(t *conform.ServerT) {
 			peers := room(t, "alice", "bob")
 			arrives(t, peers[0], peers[1], t.Text("one\rline"), t.Text("one?line"))
+			replacedInPrivate(t, peers, "\r")
 		},
 	},
 	{

@@ -1,7 +1,6 @@
 package chat
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -158,20 +157,9 @@ func controls() []string {
 func replaced(harmful string) string { return strings.Repeat("?", utf8.RuneCountInString(harmful)) }
 
 // replacedInPrivate fails the check unless private messages replace the harmful characters of each text.
-// Other checks judge the logins, and whether the messages arrive.
 func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...string) {
-	if t.Step() < privateFrom {
-		return
-	}
-	for _, p := range peers {
-		p.Ignore()
-		p.TrySend("login " + p.Name + "\n")
-		p.Line(t.Timeout())
-	}
-	alice, bob := peers[0], peers[1]
 	for _, harmful := range texts {
-		alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
-		line, ok := bob.Line(t.Timeout())
+		line, ok := inPrivate(t, peers, harmful)
 		if !ok {
 			return
 		}
@@ -179,6 +167,22 @@ func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...strin
 			t.Fail(conform.WrongLine, "a `?` for each of these characters in a private message too", "bob got %s", conform.Quote(line+"\n"))
 		}
 	}
+}
+
+// inPrivate returns the line that the second peer gets for a private message with these characters.
+// Other checks judge the logins, and whether the message arrives.
+func inPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string) (line string, ok bool) {
+	if t.Step() < privateFrom {
+		return "", false
+	}
+	for _, p := range peers {
+		p.Ignore()
+		p.TrySend("login " + p.Name + "\n") // a second one changes nothing
+		p.Line(t.Timeout())
+	}
+	alice, bob := peers[0], peers[1]
+	alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
+	return bob.Line(t.Timeout())
 }
 
 // replacedInInbox fails the check if an inbox has one of the harmful characters. Other checks judge
@@ -240,9 +244,16 @@ func textBroken(t *conform.ServerT) {
 		{"a\xc3(", "a\ufffd(", "a\ufffd("},
 		{"a\xe2\x82d", "a\ufffd\ufffdd", "a\ufffdd"},
 		{"a\xf0\x9f\x91 b", "a\ufffd\ufffd\ufffd b", "a\ufffd b"},
+		{"a\xc0\x8ab", "a\ufffd\ufffdb", "a\ufffdb"}, // a lenient decoder makes an LF of this
 	} {
 		publish(t, alice, t.Text(c.sent))
-		bob.Expect(conform.Matching(`msg \S+ (`+regexp.QuoteMeta(t.Text(c.each))+"|"+regexp.QuoteMeta(t.Text(c.sequence))+")",
-			conform.Quote("msg SENDER "+t.Text(c.each)+"\n")+", or one U+FFFD for each invalid sequence"))
+		want := publicMessage(t.Text(c.each)) // no regexp: it would take each invalid byte for U+FFFD
+		isEach := want.Is
+		want.Says += ", or one U+FFFD for each invalid sequence"
+		want.Is = func(line string) bool { return isEach(line) || publicMessage(t.Text(c.sequence)).Is(line) }
+		bob.Expect(want)
+	}
+	if line, ok := inPrivate(t, peers, "\xff"); ok && !utf8.ValidString(line) {
+		t.Fail(conform.WrongLine, "U+FFFD for an invalid byte in a private message too", "bob got %s", conform.Quote(line+"\n"))
 	}
 }

@@ -87,6 +87,9 @@ func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 		{"text-control", "msg ", "\u009b"},
 		{"text-control", "msg ", "\x0e"},
 		{"text-control", "privmsg ", "\u0085"},
+		{"lone-cr", "privmsg ", "\r"},
+		{"text-broken", "msg ", "\xc0\x8a"},
+		{"text-broken", "privmsg ", "\xff"},
 		{"text-line-separators", "privmsg ", "\u2029"},
 		{"text-line-separators", "msg a\u2028\u2029", "\u2028"}, // the message for an inbox
 	} {
