@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -52,4 +53,11 @@ func (m *Mode) Suspend(typed bool) {
 func (m *Mode) set(state *term.State, pastes string) {
 	_ = term.Restore(m.fd, state)
 	_, _ = io.WriteString(m.out, pastes)
+}
+
+// Size returns the columns and rows of a terminal. It assumes 80 and 24 if the system does not know
+// them, as for a serial console.
+func Size(file *os.File) (columns, rows int) {
+	columns, rows, _ = term.GetSize(int(file.Fd()))
+	return cmp.Or(columns, 80), cmp.Or(rows, 24)
 }

@@ -29,6 +29,7 @@ func Suspend(typed bool) {
 	// Once a Go program has asked for SIGTSTP, that signal never stops it again.
 	if unix.Kill(pid, unix.SIGSTOP) == nil {
 		<-continued
+		_ = unix.Kill(os.Getpid(), unix.SIGWINCH) // only the shell has heard of a new size meanwhile
 	}
 }
 
