@@ -193,7 +193,7 @@ func (m *menu) ask(ctx context.Context, prompt string) (string, error) {
 		err = errTooLong
 	}
 	m.screen.entered(err == nil || errors.Is(err, errTooLong))
-	return line, err
+	return strings.TrimPrefix(line, "\ufeff"), err // only now, because a byte order mark counts for the cut
 }
 
 // askFor asks for all texts of an action before it starts. It rejects them if more lines

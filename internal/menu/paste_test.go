@@ -86,6 +86,7 @@ func TestPaste(t *testing.T) {
 		"no choice":        {hello + "> joke\n< joke ha\n", []string{"1\n", "so\n9\n", "8\n"}, `no action "so"`},
 		"does not fit":     {hello + "> joke\n< joke ha\n", []string{"1\n", "5\neve\n9\n", "8\n"}, "is not possible now"},
 		"does not fit yet": {hello + "> joke\n< joke ha\n", []string{"1\n", "5\n9\nhello\n", "8\n"}, "ha"},
+		"cut behind a BOM": {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "\ufeff" + strings.Repeat("x", 4092) + "\n", "8\n"}, "too long"},
 		"cut by terminal":  {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", strings.Repeat("x", 4095) + "\n", "8\n"}, "too long"},
 		"several choices":  {hello + "> joke\n< joke ha\n> joke\n< joke ho\n", []string{"1\n8\n8\n"}, "ho"},
 		"without a text":   {hello + "> joke\n< joke ha\n", []string{"2\n1\n", "8\n"}, "ha"},

@@ -97,8 +97,8 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64)) (l
 	}
 }
 
-// read returns the next line without its line feed, which the last line can omit, and without a
-// byte order mark. It discards a line that is too long.
+// read returns the next line without its line feed, which the last line can omit. It discards a
+// line that is too long.
 func (k *keyboard) read() (string, error) {
 	line, err := k.in.ReadSlice('\n')
 	tooLong := errors.Is(err, bufio.ErrBufferFull)
@@ -109,7 +109,7 @@ func (k *keyboard) read() (string, error) {
 	case tooLong && err == nil:
 		return "", errTooLong
 	case !tooLong && len(line) > 0:
-		return strings.TrimRight(strings.TrimPrefix(string(line), "\ufeff"), "\r\n"), nil
+		return strings.TrimRight(string(line), "\r\n"), nil
 	}
 	return "", err
 }
