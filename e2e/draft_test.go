@@ -77,6 +77,23 @@ func TestQuickEnter(t *testing.T) {
 	}
 }
 
+// TestHeldEnter holds Enter down while the focus moves to a draft, as it does after a login.
+func TestHeldEnter(t *testing.T) {
+	s := serve(t)
+	carol := s.user("carol")
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	tb.do(chromedp.SendKeys(chromedp.CSS("#text"), "half"), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := cdp.Call(ctx, t, input.DispatchKeyEvent, input.DispatchKeyEventParams{
+			Type: input.DispatchKeyEventTypeKeyDown, Key: "Enter", Text: "\r", WindowsVirtualKeyCode: 13, AutoRepeat: new(true),
+		})
+		return err
+	}), chromedp.KeyEvent(" and whole\r"))
+	if got := carol.expect("msg alice "); got != "msg alice half and whole" {
+		t.Errorf("everybody got %q", got)
+	}
+}
+
 // TestLongPaste pastes more than a message may have. The page rejects that, and the draft stays.
 func TestLongPaste(t *testing.T) {
 	s := serve(t)

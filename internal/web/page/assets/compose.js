@@ -53,6 +53,7 @@ export class ComposeView {
     });
     text.addEventListener("keydown", (event) => {
       if (event.isComposing) return; // the key belongs to an input method
+      if (event.key === "Enter" && event.repeat) event.preventDefault(); // it may have been meant for a dialog
       if (event.key === "Tab" && !event.shiftKey && this.#complete()) event.preventDefault();
       else if (event.key !== "Shift") this.#completion = null;
     });

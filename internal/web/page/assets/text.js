@@ -7,6 +7,9 @@ const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}]+/giu;
 const longestLink = 2048;
 const maxLinks = 100;
 
+/** No host has such a long name, and encoding one takes quadratic time. */
+const longHost = /^https?:[/\\]*[^/\\?#]{300}/i;
+
 /**
  * Splits a text into links and the short strings between them.
  * @param {string} text
@@ -137,7 +140,7 @@ function trimLink(link) {
 
 /** @param {string} link */
 function address(link) {
-  if (link.length > longestLink) return "";
+  if (link.length > longestLink || longHost.test(link)) return "";
   try {
     return new URL(link).href;
   } catch {

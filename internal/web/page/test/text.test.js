@@ -27,6 +27,12 @@ test("only http and https become links", () => {
   assert.deepEqual(links("\u2066https://a.example/\u2069"), ["https://a.example/"]);
 });
 
+test("an address with an impossibly long host is no link", () => {
+  const long = "漢".repeat(990);
+  for (const start of ["http://", "HTTP:////"]) assert.deepEqual(links(start + long), []);
+  for (const end of "/?#") assert.equal(links(`http://a.example${end}${long}`).length, 1);
+});
+
 test("only a limited number of visible addresses is parsed", (t) => {
   const { mock } = t.mock.method(globalThis, "URL");
   pieces("http://[ ".repeat(1800));
