@@ -28,6 +28,17 @@ func TestClean(t *testing.T) {
 	}
 }
 
+func TestSlipPublishesNoPrivateMessage(t *testing.T) {
+	for line, want := range map[string]bool{
+		"\ufe0f/msg eve x": true, "\u034f/msg eve x": true, "\u3164/msg eve x": true, "\u2800/msg eve x": true,
+		" /msg\u00a0eve x": true, " /msg\teve x": true, " /msgs are slow": false, "//msg eve x": false, "try /msg eve": false,
+	} {
+		if chat.IsCommand(line) != want {
+			t.Errorf("%q: want %v", line, want)
+		}
+	}
+}
+
 func TestMemoryIsLimited(t *testing.T) {
 	c := chat.New(chat.Options{})
 	public := c.Current

@@ -126,12 +126,19 @@ func Split(text string) (word, rest string) {
 // IsCommand reports whether a typed line is a command. Two slashes begin a message. So does
 // a space or an invisible character, except before /msg: that slip would publish a private message.
 func IsCommand(line string) bool {
-	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//") || strings.HasPrefix(TrimCommand(line), "/msg ")
+	rest, isPrivate := strings.CutPrefix(TrimCommand(line), "/msg")
+	return strings.HasPrefix(line, "/") && !strings.HasPrefix(line, "//") || isPrivate && strings.IndexFunc(rest, isBlank) == 0
 }
 
 // TrimCommand removes the spaces around a command, and invisible characters before it.
 func TrimCommand(line string) string {
-	return strings.TrimSpace(strings.TrimLeftFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }))
+	return strings.TrimSpace(strings.TrimLeftFunc(line, isBlank))
+}
+
+// isBlank reports whether a character shows nothing by itself.
+func isBlank(r rune) bool {
+	const emptyBraille = '\u2800'
+	return r == emptyBraille || unicode.In(r, unicode.White_Space, unicode.Cf, unicode.Mn, unicode.Other_Default_Ignorable_Code_Point)
 }
 
 // CutCommand returns the part of an input that one Enter takes: a command, or the lines before

@@ -200,6 +200,17 @@ func TestMarkStaysWhileTheUserReadsThere(t *testing.T) {
 	m.shows(t, `new ─\n.*line 20 `)
 }
 
+func TestMarkInTheLastRowIsNotVisited(t *testing.T) {
+	m := caughtUp(60, 10)
+	m.keys("<pgup>")
+	m.hearLines(20, 60)
+	for !strings.Contains(m.text(), " new ─") {
+		m.Update(tea.WindowSizeMsg{Width: 60, Height: m.size.Height + 1})
+	}
+	m.keys("<esc>^t")
+	m.shows(t, `new ─\n.*line 20 `)
+}
+
 func TestBacklogIsNotNew(t *testing.T) {
 	m := online(60, 10)
 	m.Update(batch{make(uplink.Backlog, 30), client.Message{Sender: "bob", Text: "hi"}})

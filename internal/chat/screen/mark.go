@@ -67,7 +67,8 @@ func (t *tab) read(conv *chat.Conversation) {
 	if conv.Unread > 0 && conv.Read < top { // more have come than fit
 		t.mark.set(conv.Read)
 	}
-	if at := max(t.mark.at, first); t.mark.stage == waiting && top <= at && at < seen {
+	// Of the last entry in a held window, only the mark may be in sight.
+	if at := max(t.mark.at, first); t.mark.stage == waiting && (at == top || at > top && (at < seen-1 || !t.held)) {
 		t.mark.stage = reading
 	}
 	conv.See(seen)
