@@ -432,7 +432,7 @@ func noNotices(t *conform.ServerT) {
 	}
 	t.Note("Carol logs in and disconnects.")
 	carol := t.Login("carol")
-	hearsNothing(t, alice, "it tells the others when a client logs in")
+	alice.QuietBecause(func(string) string { return "it tells the others when a client logs in" })
 	carol.Close()
 	if line, ok := alice.Line(conform.Silence); ok {
 		t.FailBecause("it tells the others when a client leaves", conform.ExtraLine, "nothing to alice when carol disconnects", "alice got %s", conform.Quote(line+"\n"))

@@ -155,6 +155,12 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 	}
 }
 
+func TestNoticeOfLoginIsNoDeparture(t *testing.T) {
+	if r := runAlone(t, "no-notices", conform.Options{Address: startWrong(t, "announces-logins")}); !strings.Contains(r.Cause, "logs in") {
+		t.Errorf("%s: %s; cause: %q", r.Status, r.Message, r.Cause)
+	}
+}
+
 func TestNoticeOfLogoutBeforeItsStep(t *testing.T) {
 	if r := runAlone(t, "login", conform.Options{Address: startWrong(t, "announces-logouts"), Step: 18}); r.Habit == nil {
 		t.Errorf("%s, and nothing is overlooked", r.Status)
