@@ -12,3 +12,5 @@ func Suspend(bool) {}
 
 // InBackground reports false, because this system has no job control.
 func InBackground(*os.File) bool { return false }
+
+func announceSize() {}

@@ -29,9 +29,11 @@ func Suspend(typed bool) {
 	// Once a Go program has asked for SIGTSTP, that signal never stops it again.
 	if unix.Kill(pid, unix.SIGSTOP) == nil {
 		<-continued
-		_ = unix.Kill(os.Getpid(), unix.SIGWINCH) // only the shell has heard of a new size meanwhile
 	}
 }
+
+// announceSize makes an editor read the size of the terminal again.
+func announceSize() { _ = unix.Kill(os.Getpid(), unix.SIGWINCH) }
 
 // InBackground reports whether a read of a terminal would stop the process.
 func InBackground(f *os.File) bool {
