@@ -102,13 +102,17 @@ func (c *Conn) ready(read, write, failed bool) {
 	c.readable = c.readable || read || failed
 	c.writable = c.writable || write || failed
 	c.failed = c.failed || failed
-	// An end without lines before it takes no turn, which can be minutes away behind thousands of senders (P-11).
-	if c.finished && !c.closed && len(c.peer.Waiting()) == 0 && c.link.drained() && c.read(minRead) {
-		c.loop.spoke = append(c.loop.spoke, c)
-	}
+	c.noteEnd()
 	c.queue()
 	if write || failed || c.finished {
 		c.Touch()
+	}
+}
+
+// noteEnd lets c pass a long queue in this round, if only its end is left by then.
+func (c *Conn) noteEnd() {
+	if c.finished {
+		c.loop.ending = append(c.loop.ending, c)
 	}
 }
 

@@ -5,38 +5,53 @@ import (
 	"testing"
 )
 
-// An idle client that leaves does not wait until all others have spoken.
+// A client that leaves waits for the earlier lines of others, but only for one round of them.
 //
 // Rules: P-11
-func TestEndTakesNoTurn(t *testing.T) {
-	for name, linger := range map[string]int{"close": -1, "reset": 0} {
+func TestEndPassesALongQueue(t *testing.T) {
+	const others = 50
+	for name, c := range map[string]struct {
+		linger     int
+		lastWords  string
+		deliveries int // that each line causes
+		before     int // the lines of others that come before the end
+	}{
+		"a short queue": {-1, "", 0, others},
+		"a close":       {-1, "", 1 << 18, 1},
+		"a reset":       {0, "", 1 << 18, 1},
+		"a last line":   {-1, "help\n", 1 << 18, 1},
+	} {
 		t.Run(name, func(t *testing.T) {
 			h := open(t, "polled")
-			crowd, leaver, late := make([]*client, 50), h.dial(t), 0
+			crowd, leaver, before := make([]*client, others), h.dial(t), 0
 			var gone *member
 			h.loop.Do(func() { gone = h.last })
 			for i := range crowd {
 				crowd[i] = h.dial(t)
 			}
-			h.loop.Do(func() {
+			h.loop.Do(func() { // the next poll finds all of this
 				h.asked = func() {
 					if gone.Reads() {
-						late++
+						before++
+						for range c.deliveries {
+							h.last.conn.Touch()
+						}
 					}
 				}
-				for _, c := range crowd {
-					_, _ = io.WriteString(c, "users\n")
+				_, _ = io.WriteString(leaver, c.lastWords)
+				for _, other := range crowd {
+					_, _ = io.WriteString(other, "users\n")
 				}
-				_ = leaver.SetLinger(linger)
+				_ = leaver.SetLinger(c.linger)
 				leaver.Close()
 			})
-			for _, c := range crowd {
-				if _, err := c.lines.ReadString('\n'); err != nil {
+			for _, other := range crowd {
+				if _, err := other.lines.ReadString('\n'); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if h.loop.Do(func() {}); late > 0 {
-				t.Errorf("its end came after %d lines of others", late)
+			if h.loop.Do(func() {}); before != c.before {
+				t.Errorf("its end came after %d lines of others, want %d", before, c.before)
 			}
 		})
 	}

@@ -107,6 +107,7 @@ type Loop struct {
 	check  time.Time // when to search for vanished peers
 	timers timers
 	ready  []*Conn // may have input
+	ending []*Conn // have an EOF or a reset, and an event or a turn in this round
 	spoke  []*Conn // were read from, answered or refused in this round
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
@@ -262,18 +263,19 @@ func (l *Loop) readAll() (writes int) {
 	ready := l.ready
 	l.ready, l.input, l.visits = nil, 0, 0
 	most := max(readSize/max(len(ready), 1), minRead)
-	answers, heard := 0, l.heard
+	answers, heard, crowded := 0, l.heard, false
 	l.private.full = l.private.lags
 	for i, c := range ready {
 		if l.heard >= sweepSize || l.private.full || l.input >= readSize || answers >= roundSize || l.visits >= roundVisits {
 			clear(ready[:i]) // or the array would keep them after their close
-			l.ready = append(ready[i:], l.ready...)
+			l.ready, crowded = append(ready[i:], l.ready...), true
 			break
 		}
 		l.turns++
 		c.queued = false
 		if queued, spoken := c.peer.Queued(), c.peer.Spoken(); c.readLine(most) {
 			l.spoke = append(l.spoke, c)
+			c.noteEnd()
 			answers += c.peer.Queued() - queued
 			if l.heard += c.peer.Spoken() - spoken; c.peer.Spoken() == spoken {
 				writes++
@@ -284,7 +286,21 @@ func (l *Loop) readAll() (writes int) {
 		clear(ready)
 		l.ready = ready[:0]
 	}
+	l.readEnds(crowded)
 	return writes + max(l.input-(l.heard-heard), 0)/bytesPerWrite
+}
+
+// readEnds lets the connections of which only the end is left pass a queue that is longer than a
+// round. Behind thousands of senders, their turn can be minutes away (P-11). In a short queue they
+// keep their place, so that earlier messages still reach them.
+func (l *Loop) readEnds(crowded bool) {
+	for _, c := range l.ending {
+		if crowded && !c.closed && len(c.peer.Waiting()) == 0 && c.link.drained() && c.read(minRead) {
+			l.spoke = append(l.spoke, c)
+		}
+	}
+	clear(l.ending)
+	l.ending = l.ending[:0]
 }
 
 // giveTurns gives the next long answers.

@@ -92,7 +92,8 @@ func TestEndOfAGuest(t *testing.T) {
 	for _, brought := range []string{"", "msg x\n"} {
 		p := new(idler)
 		c := Conn{loop: new(Loop), peer: p, link: &guest{brought: []byte(brought), rerr: io.EOF}, finished: true}
-		if c.ready(true, false, false); p.ended != (brought == "") {
+		c.ready(true, false, false)
+		if c.loop.readEnds(true); p.ended != (brought == "") {
 			t.Errorf("after %q, ended is %v", brought, p.ended)
 		}
 	}
