@@ -35,10 +35,11 @@ Without a SUM it reads them from standard input, one per line.`,
 			opts.Exprs = args
 			switch {
 			case !demo:
-				if len(args) == 0 {
-					defer leaveNoPaste(cmd.Context(), w.in)
+				err := warmup.Run(cmd.Context(), w.in, w.out, opts)
+				if err != nil && len(args) == 0 {
+					leaveNoPaste(cmd.Context(), w.in)
 				}
-				return sumError(warmup.Run(cmd.Context(), w.in, w.out, opts))
+				return sumError(err)
 			case len(args) > 0:
 				return usagef("--demo chooses its own sums; leave out %s", args[0])
 			}

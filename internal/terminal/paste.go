@@ -46,7 +46,7 @@ func (f *PasteFilter) filter(in string) string {
 		mark = ansi.BracketedPasteEnd
 	}
 	text, rest, found := strings.Cut(in, mark)
-	if f.held = unfinished(text); found || !f.pasting && f.held == "\x1b" { // Esc is a key
+	if f.held = unfinished(text); found || !f.pasting && strings.HasPrefix("\x1b[", f.held) { // Esc and Alt+[ are keys
 		f.held = ""
 	}
 	if text = shortCode.ReplaceAllString(strings.TrimSuffix(text, f.held), ""); f.pasting {

@@ -12,15 +12,13 @@ import (
 func TestPasteFilter(t *testing.T) {
 	marks := strings.NewReplacer("<", "\x1b[200~", ">", "\x1b[201~")
 	for typed, want := range map[string]string{
-		"\x1b|\x1b[A<a\r\tb>\x1b":     "\x1b|\x1b[A<a\r\tb>\x1b",
-		"\x1b[|200~a\r>":              "|<a\r>",
-		"\x1b[|\x1b[A":                "|\x1b[\x1b[A",
-		"a\xc3|\xa9b":                 "a|éb",
-		"a\r\x1b(Bb\r\x1b7c\x1bb":     "a\rb\rc\x1bb",
-		"<Stra\xc3|\x9fe>":            "<Stra|ße>",
-		"<\xf0|\x9f|\x98|\x80>":       "<|||😀>",
-		"\x1b[20|0~a\x1b|[201|~\r":    "|<a||>\r",
-		"<\x1b[3|1mred\x1b]0;><\x9f>": "<|red]0;><?>",
+		"\x1b|\x1b[|\x1b[A<a\r\tb>\x1b": "\x1b|\x1b[|\x1b[A<a\r\tb>\x1b",
+		"a\xc3|\xa9b":                   "a|éb",
+		"a\r\x1b(Bb\r\x1b7c\x1bb":       "a\rb\rc\x1bb",
+		"<Stra\xc3|\x9fe>":              "<Stra|ße>",
+		"<\xf0|\x9f|\x98|\x80>":         "<|||😀>",
+		"\x1b[20|0~a\x1b|[201|~\r":      "|<a||>\r",
+		"<\x1b[3|1mred\x1b]0;><\x9f>":   "<|red]0;><?>",
 	} {
 		in, keyboard, err := os.Pipe()
 		if err != nil {

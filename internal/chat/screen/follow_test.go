@@ -211,6 +211,16 @@ func TestMarkInTheLastRowIsNotVisited(t *testing.T) {
 	m.shows(t, `new ─\n.*line 20 `)
 }
 
+func TestGlanceIsAVisit(t *testing.T) {
+	m := caughtUp(60, 10)
+	for i := 20; i < 22; i++ {
+		m.Update(tea.BlurMsg{})
+		m.hearLines(i, i+1)
+		m.Update(tea.FocusMsg{})
+	}
+	m.shows(t, `new ─\n.*line 21 `)
+}
+
 func TestBacklogIsNotNew(t *testing.T) {
 	m := online(60, 10)
 	m.Update(batch{make(uplink.Backlog, 30), client.Message{Sender: "bob", Text: "hi"}})

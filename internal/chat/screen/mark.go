@@ -42,6 +42,9 @@ func (m *model) obscured() bool {
 func (m *model) markRead() {
 	for _, conv := range m.Conversations {
 		t := m.tabOf(conv)
+		if t.mark.stage == reading && !t.held {
+			t.mark.stage = done
+		}
 		if conv == m.Current && !m.away && m.chatWidth > 0 {
 			if m.obscured() {
 				continue // the new entries may fit when the rows are back
@@ -60,8 +63,6 @@ func (t *tab) read(conv *chat.Conversation) {
 	first, seen := conv.Span()
 	if t.held {
 		_, seen = t.visible()
-	} else if t.mark.stage == reading {
-		t.mark.stage = done
 	}
 	top := t.start().item
 	if conv.Unread > 0 && conv.Read < top { // more have come than fit
