@@ -76,7 +76,7 @@ run plain lab &>build/lane.log &
 lane=$!
 set +m
 trap 'kill -- -$job -$lane 2>/dev/null' EXIT
-run e2e
+(run e2e) # in a subshell, so that its CPU time does not include that of the other lane
 wait $lane || record fail lane
 cat build/lane.log
 renice -n "$(nice)" -g $job &>/dev/null # only root may raise it again
