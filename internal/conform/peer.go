@@ -244,20 +244,5 @@ func (p *Peer) overlook(line string) (corrected string, counts bool) {
 			line = h.Read(line)
 		}
 	}
-	return line, p.t.isMessage(line) || !p.trails(line)
-}
-
-// trails reports whether a line that is no message belongs to the trailer of the last answer.
-func (p *Peer) trails(line string) bool {
-	if len(p.trailer) > 0 && p.trailer[0].Is(line) {
-		p.trailer = p.trailer[1:]
-		return true
-	}
-	p.trailer = nil
-	for _, o := range p.t.habits {
-		if o.Habit.Trailer != nil && p.trailer == nil {
-			p.trailer = o.Habit.Trailer(line)
-		}
-	}
-	return false
+	return line, true
 }

@@ -178,8 +178,9 @@ type Habit struct {
 
 	Delimiter byte // ends each line instead of the LF; may be 0
 
-	// Trailer returns the lines to drop if they follow an answer, in their order. It may be nil.
-	Trailer func(answer string) []Want
+	// Trailer returns the lines to drop if they follow this answer to a command, in their order. It
+	// may be nil.
+	Trailer func(command, answer string) []Want
 
 	// Unanswered returns the answer that a sent line should get but never gets, or "". It may
 	// be nil.

@@ -89,8 +89,8 @@ func (r *run) repeat(first *Result) Result {
 		if r.opts.Server != nil {
 			return alone // the program has printed nothing about other checks
 		}
-		if first.Habit == nil && alone.Habit != nil {
-			return alone // other checks had hidden the cause
+		if alone.Habit != nil {
+			return alone // other checks may have hidden the cause, or feigned one
 		}
 		return *first
 	case first.Status == Skipped || alone.Status == Failed || alone.Status == Skipped:

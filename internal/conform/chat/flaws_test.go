@@ -140,13 +140,14 @@ func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
 
 // The extra line looks like an answer, which other checks must still get.
 func TestTrailerFailsOneCheck(t *testing.T) {
-	for command, check := range map[string]string{
-		"help": "answers", "msg": "msg-answered", "login": "login", "users": "users", "privmsg": "privmsg-delivered",
+	for flaw, check := range map[string]string{
+		"error-after-help": "answers", "error-after-msg": "msg-answered", "error-after-login": "login", "error-after-users": "users",
+		"error-after-privmsg": "privmsg-delivered", "accepts-private-twice": "privmsg-delivered",
 	} {
-		t.Run(command, func(t *testing.T) {
+		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()
-			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself"}
-			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, "error-after-"+command), Only: only}).Results {
+			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "ten-in-one-segment"}
+			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: only}).Results {
 				if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == check) || failed && r.Cause == "" {
 					t.Errorf("%s %s: %s; cause: %q", r.Check.ID, r.Status, r.Message, r.Cause)
 				}

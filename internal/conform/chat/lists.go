@@ -107,7 +107,7 @@ func users(t *conform.ServerT) {
 			t.FailBecause("it separates the names with commas", conform.WrongLine, "only spaces between the names", "%s got %q", p.Who, list)
 		}
 		listed(t, list, peers[0].Name, peers[1].Name)
-		noTrailer(t, p, line)
+		noTrailer(t, p, "users", line)
 	}
 }
 

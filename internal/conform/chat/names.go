@@ -160,6 +160,7 @@ func loginAccepted(t *conform.ServerT) {
 	more := trailer(alice)
 	if len(more) == 0 {
 		alice.Quiet()
+		alice.Silent(conform.Silence) // a late second answer can pass for the fence's, and nobody looks after she has left
 	}
 	lines := alice.Overheard() // a farewell after her EOF is no notice
 	alice.Leave()
@@ -172,7 +173,7 @@ func loginAccepted(t *conform.ServerT) {
 		h.Says = "the extra lines about clients with a login"
 	}
 	if len(more) > 0 {
-		t.Overlook(withTrailer(h, "loginok", more))
+		t.Overlook(withTrailer(h, "login", "loginok", more))
 		failTrailer(t, alice, "loginok", more[0])
 	}
 	if len(notices) > 0 {

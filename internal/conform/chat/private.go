@@ -153,7 +153,7 @@ func privmsgDelivered(t *conform.ServerT) {
 		t.Learn(noAnswer)
 		return overlookSilence(t, alice, "privmsg")
 	}))
-	noTrailer(t, alice, "msgok 1")
+	noTrailer(t, alice, "privmsg", "msgok 1")
 }
 
 func privmsgOnlyRecipient(t *conform.ServerT) {

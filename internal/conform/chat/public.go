@@ -137,7 +137,7 @@ func msgAnswered(t *conform.ServerT) {
 		t.Learn(noAnswer)
 		return overlookSilence(t, alice, "msg")
 	}))
-	noTrailer(t, alice, line)
+	noTrailer(t, alice, "msg", line)
 }
 
 // overlookAnswer is overlookLine for a server that answers each message with the line got, in

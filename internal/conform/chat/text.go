@@ -158,31 +158,35 @@ func replaced(harmful string) string { return strings.Repeat("?", utf8.RuneCount
 
 // replacedInPrivate fails the check unless private messages replace the harmful characters of each text.
 func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...string) {
-	for _, harmful := range texts {
-		line, ok := inPrivate(t, peers, harmful)
-		if !ok {
-			return
-		}
+	for i, line := range inPrivate(t, peers, texts...) {
+		harmful := texts[i]
 		if strings.ContainsAny(line, harmful) || strings.HasPrefix(line, "privmsg ") && !strings.Contains(line, "a"+replaced(harmful)+"b") {
 			t.Fail(conform.WrongLine, "a `?` for each of these characters in a private message too", "bob got %s", conform.Quote(line+"\n"))
 		}
 	}
 }
 
-// inPrivate returns the line that the second peer gets for a private message with these characters.
-// Other checks judge the logins, and whether the message arrives.
-func inPrivate(t *conform.ServerT, peers []*conform.Peer, harmful string) (line string, ok bool) {
+// inPrivate returns the lines that the second peer gets for private messages with the characters of
+// each text. Other checks judge the logins, and whether the messages arrive.
+func inPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...string) (lines []string) {
 	if t.Step() < privateFrom {
-		return "", false
+		return nil
 	}
 	for _, p := range peers {
 		p.Ignore()
-		p.TrySend("login " + p.Name + "\n") // a second one changes nothing
+		p.TrySend("login " + p.Name + "\n")
 		p.Line(t.Timeout())
 	}
 	alice, bob := peers[0], peers[1]
-	alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
-	return bob.Line(t.Timeout())
+	for _, harmful := range texts {
+		alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")
+		line, ok := bob.Line(t.Timeout())
+		if !ok {
+			break
+		}
+		lines = append(lines, line)
+	}
+	return lines
 }
 
 // replacedInInbox fails the check if an inbox has one of the harmful characters. Other checks judge
@@ -253,7 +257,7 @@ func textBroken(t *conform.ServerT) {
 		want.Is = func(line string) bool { return isEach(line) || publicMessage(t.Text(c.sequence)).Is(line) }
 		bob.Expect(want)
 	}
-	if line, ok := inPrivate(t, peers, "\xff"); ok && !utf8.ValidString(line) {
+	if line := strings.Join(inPrivate(t, peers, "\xff"), ""); !utf8.ValidString(line) {
 		t.Fail(conform.WrongLine, "U+FFFD for an invalid byte in a private message too", "bob got %s", conform.Quote(line+"\n"))
 	}
 }

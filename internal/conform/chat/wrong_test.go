@@ -158,6 +158,9 @@ func (w *wrong) serve(g *guest) {
 		if command, ok := strings.CutPrefix(w.flaw, "error-after-"); ok && strings.HasPrefix(line, command) && !strings.Contains(answer, "err") {
 			g.out <- "cmderr command not supported"
 		}
+		if w.flaw == "accepts-private-twice" && strings.HasPrefix(line, "privmsg") && answer == "msgok 1" {
+			g.out <- answer
+		}
 		w.mu.Unlock()
 	}
 	if w.flaw == "dies-at-a-long-line" && errors.Is(lines.Err(), bufio.ErrTooLong) {
