@@ -170,7 +170,7 @@ func answers(t *conform.ServerT) {
 	}
 	if next, ok := filled(alice, conform.Silence); ok {
 		overlookMore(t, alice, line, next)
-		t.FailBecause("a second line follows the answer: a client takes it for the answer to its next command", conform.ExtraLine, expected,
+		t.FailBecause(secondLine, conform.ExtraLine, expected,
 			"after it, alice got %s", conform.Quote(next+"\n"))
 	}
 	if ok {

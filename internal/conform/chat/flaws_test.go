@@ -128,7 +128,7 @@ func TestNoticeFailsOneCheck(t *testing.T) {
 }
 
 func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
-	for _, flaw := range []string{"announces-logins", "announces-logouts", "welcomes-logins"} {
+	for _, flaw := range []string{"announces-logins", "announces-logouts", "welcomes-logins", "banner-after-login"} {
 		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"name-taken", "privmsg-delivered"}}
 		for _, r := range run(t, chat.Checks(), opts).Results {
 			if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == "login") || failed && r.Cause == "" {

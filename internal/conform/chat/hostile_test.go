@@ -2,9 +2,11 @@ package chat_test
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -81,5 +83,25 @@ func TestCrowdKeepsFewTornLines(t *testing.T) {
 	r := runAlone(t, "crowd-sender-order", through(parley(t, block), func(c net.Conn) net.Conn { return &torrentConn{Conn: c, chosen: &chosen} }))
 	if r.Status != conform.Skipped || !strings.Contains(r.Message, "whole lines") {
 		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// smallConn makes a correct server seem to take each ten bytes for a line.
+type smallConn struct{ net.Conn }
+
+func (c smallConn) Write(p []byte) (int, error) {
+	for part := range slices.Chunk(bytes.TrimSpace(p), 10) {
+		if _, err := io.WriteString(c.Conn, string(part)+"\n"); err != nil {
+			return 0, err
+		}
+	}
+	return len(p), nil
+}
+
+// With a habit, the checks that need login would run, and name false causes.
+func TestRestOfALineIsNoTrailer(t *testing.T) {
+	r := runAlone(t, "login", through(parley(t, block), func(c net.Conn) net.Conn { return smallConn{c} }))
+	if r.Status != conform.Failed || r.Habit != nil || r.Cause != "" {
+		t.Errorf("%s: %s; cause: %q", r.Status, r.Message, r.Cause)
 	}
 }

@@ -157,7 +157,7 @@ func loginAccepted(t *conform.ServerT) {
 		return overlookWords(t, got, "loginok", alice.Name)
 	}))
 	alice.PassOver(isNotice)
-	more := trailer(alice)
+	more := trailer(t, alice, "loginok")
 	if len(more) == 0 {
 		alice.Quiet()
 		alice.Silent(conform.Silence) // a late second answer can pass for the fence's, and nobody looks after she has left
@@ -174,7 +174,7 @@ func loginAccepted(t *conform.ServerT) {
 	}
 	if len(more) > 0 {
 		t.Overlook(withTrailer(h, "login", "loginok", more))
-		failTrailer(t, alice, "loginok", more[0])
+		failTrailer(t, alice, secondLine, "loginok", more[0])
 	}
 	if len(notices) > 0 {
 		t.Overlook(h)

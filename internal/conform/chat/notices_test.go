@@ -26,3 +26,10 @@ func TestLongAnswerIsNotOverlooked(t *testing.T) {
 		t.Error(why)
 	}
 }
+
+func TestTrailerOfTheFenceAfterAMissingAnswer(t *testing.T) {
+	h := withTrailer(conform.Habit{}, "help", "supported msg", []string{notSupported})
+	if len(h.Trailer("msg", "supported msg")) != 1 {
+		t.Error("the trailer would count as an answer")
+	}
+}

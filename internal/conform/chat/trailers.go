@@ -3,6 +3,7 @@ package chat
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"parley/internal/conform"
 )
@@ -10,13 +11,28 @@ import (
 // A trailer is the extra lines after one kind of answer. A missing else causes one, and so does a
 // welcome after a login. Every later answer is then out of step, so nearly all checks would fail.
 
-// maxTrailer limits the lines of a trailer, and so the time for reading it.
-const maxTrailer = 10
+const secondLine = "a second line follows the answer: a client takes it for the answer to its next command"
 
-// trailer returns the lines that follow the answer which p has just got.
-func trailer(p *conform.Peer) (lines []string) {
+// trailer returns the lines that follow the answer which p has just got. It fails the check if they
+// may answer the rest of a command that the server has split.
+func trailer(t *conform.ServerT, p *conform.Peer, answer string) []string {
+	lines := following(t, p)
+	if len(lines) > 0 && isError(lines[0]) {
+		t.Note("Perhaps the server has split the line. Now %s sends a longer one.", p.Who)
+		p.TrySend(strings.Repeat("x", 60) + "\n")
+		p.Line(t.Timeout())
+		if slices.ContainsFunc(following(t, p), isError) {
+			failTrailer(t, p, "", answer, lines[0])
+		}
+	}
+	return lines
+}
+
+// following reads until nothing comes, for at most a second.
+func following(t *conform.ServerT, p *conform.Peer) (lines []string) {
+	end := t.Clock() + time.Second
 	for line := range p.Lines(conform.Silence) {
-		if lines = append(lines, line); len(lines) == maxTrailer {
+		if lines = append(lines, line); len(lines) == maxLines || t.Clock() > end {
 			break
 		}
 	}
@@ -33,7 +49,8 @@ func withTrailer(h conform.Habit, command, answer string, lines []string) confor
 		wants = append(wants, conform.Want{Is: func(got string) bool { return shapeOf(got) == shape }})
 	}
 	h.Trailer = func(sent, got string) []conform.Want {
-		if first, _, _ := strings.Cut(got, " "); sent == command && first == word {
+		// After a missing answer, that of the fence seems to belong to another command.
+		if first, _, _ := strings.Cut(got, " "); first == word && (sent == command || word == "supported") {
 			return wants
 		}
 		return nil
@@ -45,13 +62,12 @@ func withTrailer(h conform.Habit, command, answer string, lines []string) confor
 
 // noTrailer fails the check if lines follow the answer which p has just got for a command.
 func noTrailer(t *conform.ServerT, p *conform.Peer, command, answer string) {
-	if lines := trailer(p); len(lines) > 0 {
+	if lines := trailer(t, p, answer); len(lines) > 0 {
 		t.Overlook(withTrailer(conform.Habit{}, command, answer, lines))
-		failTrailer(t, p, answer, lines[0])
+		failTrailer(t, p, secondLine, answer, lines[0])
 	}
 }
 
-func failTrailer(t *conform.ServerT, p *conform.Peer, answer, next string) {
-	t.FailBecause("a second line follows the answer: a client takes it for the answer to its next command", conform.ExtraLine,
-		"only "+conform.Quote(answer+"\n"), "after it, %s got %s", p.Who, conform.Quote(next+"\n"))
+func failTrailer(t *conform.ServerT, p *conform.Peer, cause, answer, next string) {
+	t.FailBecause(cause, conform.ExtraLine, "only "+conform.Quote(answer+"\n"), "after it, %s got %s", p.Who, conform.Quote(next+"\n"))
 }

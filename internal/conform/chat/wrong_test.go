@@ -301,6 +301,9 @@ func (w *wrong) login(g *guest, name string) string {
 				other.out <- g.name + " is now " + name
 			}
 		}
+	case "banner-after-login":
+		g.name = name
+		return "loginok" + strings.Repeat("\nbe nice", 12)
 	case "welcomes-logins":
 		g.name = name
 		return "loginok\nWelcome, " + name
