@@ -255,27 +255,34 @@ func TestChatPlain(t *testing.T) {
 	}
 }
 
-// tmux is a second terminal, with its own idea of widths.
-func TestChatInTmux(t *testing.T) {
-	t.Parallel()
+// ownTmux returns functions that run a command of the test's own tmux, and wait for a pattern on its screen.
+func ownTmux(t *testing.T) (tmux func(args ...string) string, shows func(pattern string)) {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("needs tmux")
 	}
-	address, _ := serveChat(t)
 	socket := filepath.Join(t.TempDir(), "s")
-	tmux := func(args ...string) string {
+	tmux = func(args ...string) string {
 		out, err := exec.Command("tmux", append([]string{"-u", "-S", socket, "-f", os.DevNull}, args...)...).CombinedOutput()
 		if err != nil {
 			t.Fatalf("tmux %s: %v: %s", args, err, out)
 		}
 		return string(out)
 	}
-	shows := func(pattern string) {
+	shows = func(pattern string) {
 		until(t, pattern, func() (bool, string) {
-			screen := tmux("capture-pane", "-p")
+			screen := tmux("capture-pane", "-p", "-J")
 			return regexp.MustCompile(pattern).MatchString(screen), screen
 		})
 	}
+	return tmux, shows
+}
+
+// tmux is a second terminal, with its own idea of widths.
+func TestChatInTmux(t *testing.T) {
+	t.Parallel()
+	tmux, shows := ownTmux(t)
+	address, _ := serveChat(t)
 	tmux("new-session", "-d", "-x", "100", "-y", "20", "env", "-u", "ACCESSIBLE", "parley", "chat", "--config", os.DevNull, "alice@"+address)
 	defer tmux("kill-server")
 	shows("● alice@")
