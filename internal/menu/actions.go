@@ -154,4 +154,8 @@ func (m *menu) joke(ctx context.Context, _ []string) error {
 	return nil
 }
 
-func (m *menu) quit(context.Context, []string) error { return errQuit }
+// quit discards the rest of a paste, because the shell would run it.
+func (m *menu) quit(ctx context.Context, _ []string) error {
+	m.passOver(ctx)
+	return errQuit
+}

@@ -98,7 +98,7 @@ func TestPaste(t *testing.T) {
 				p := &peer{t: t, connections: connections(test.server)}
 				in, keys := io.Pipe()
 				person := &typist{keys: keys}
-				go person.types(append(test.typed, "9\n")...)
+				go person.types(append(test.typed, "9\nls")...) // the shell must not get the rest
 				screen := &buffer{}
 				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }, Keys: person.count}
 				if err := menu.Run(t.Context(), in, screen, opts); err != nil {
