@@ -37,3 +37,23 @@ func TestChatPlainKnowsItsWidth(t *testing.T) {
 		})
 	}
 }
+
+// The draft needs fewer rows after a resize during Ctrl+Z, and a message waits to be printed.
+func TestChatPlainRedrawsAtItsNewWidth(t *testing.T) {
+	t.Parallel()
+	tmux, shows := ownTmux(t)
+	address, _ := serveChat(t)
+	bot := joinBot(t, address)
+	tmux("new-session", "-d", "-x", "60", "-y", "40", "sh", "-i")
+	defer tmux("kill-server")
+	tmux("send-keys", "parley chat --plain --config "+os.DevNull+" alice@"+address, "Enter")
+	shows("as alice")
+	bot.Say(t.Context(), "one")
+	shows("bot: one")
+	tmux("send-keys", strings.Repeat("x", 590)+"y", "C-z")
+	shows("Stopped")
+	bot.Say(t.Context(), "two")
+	tmux("resize-window", "-x", "600")
+	tmux("send-keys", `while [ "$(stty size)" != "40 600" ]; do :; done; fg`, "Enter")
+	shows(`(?s)bot: one.*bot: two *\n> x+y`)
+}

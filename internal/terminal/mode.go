@@ -46,7 +46,6 @@ func (m *Mode) Suspend(typed bool) {
 	if editing, err := term.GetState(m.fd); err == nil && m.normal != nil {
 		m.set(m.normal, ansi.ResetModeBracketedPaste)
 		Suspend(typed)
-		announceSize() // only the shell has heard of a new size meanwhile
 		m.set(editing, ansi.SetModeBracketedPaste)
 	}
 }

@@ -12,5 +12,3 @@ func Suspend(bool) {}
 
 // InBackground reports false, because this system has no job control.
 func InBackground(*os.File) bool { return false }
-
-func announceSize() {}

@@ -32,9 +32,6 @@ func Suspend(typed bool) {
 	}
 }
 
-// announceSize makes an editor read the size of the terminal again.
-func announceSize() { _ = unix.Kill(os.Getpid(), unix.SIGWINCH) }
-
 // InBackground reports whether a read of a terminal would stop the process.
 func InBackground(f *os.File) bool {
 	own, _ := unix.Getpgid(0)

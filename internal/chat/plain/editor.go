@@ -19,6 +19,10 @@ const prompt = "> "
 type editor struct {
 	*readline.Instance
 	mode *terminal.Mode
+
+	// measure makes readline read the terminal's size. It runs before each drawing: with an old
+	// width, readline would erase messages, and no signal reports a resize during Ctrl+Z.
+	measure func()
 }
 
 // newEditor returns an editor that stores long pastes in pasted.
@@ -31,8 +35,9 @@ func newEditor(in *os.File, out io.Writer, complete completer, pasted *pastes) (
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
 		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete, Painter: paint,
 		FuncGetSize: func() (int, int) { return terminal.Size(in) }, // with 0 columns, readline would erase messages
+		FuncOnWidthChanged: func(measure func()) { e.measure = measure },
 		FuncFilterInputRune: func(r rune) (rune, bool) {
-			if r == readline.CharCtrlZ {
+			if e.measure(); r == readline.CharCtrlZ {
 				e.suspend(true)
 			}
 			return r, r != readline.CharCtrlZ
@@ -74,6 +79,12 @@ func (l *leftEdge) Read(b []byte) (int, error) {
 // isEnd reports whether the input has ended in order: with Ctrl+D, Ctrl+C or its last line.
 func isEnd(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, readline.ErrInterrupt) }
 
+// Write prints above the prompt.
+func (e *editor) Write(b []byte) (int, error) {
+	e.measure()
+	return e.Instance.Write(b)
+}
+
 func (e *editor) close() {
 	_ = e.Close() // fails only if the terminal is gone
 	e.mode.Restore()
@@ -81,6 +92,7 @@ func (e *editor) close() {
 
 func (e *editor) suspend(typed bool) {
 	e.mode.Suspend(typed)
+	e.measure()
 	e.Refresh()
 }
 
