@@ -77,33 +77,75 @@ func TestQuickEnter(t *testing.T) {
 	}
 }
 
+// enter presses Enter in one event, so that the page can cancel it.
+func enter(held bool) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := cdp.Call(ctx, t, input.DispatchKeyEvent, input.DispatchKeyEventParams{
+			Type: input.DispatchKeyEventTypeKeyDown, Key: "Enter", Text: "\r", WindowsVirtualKeyCode: 13, AutoRepeat: &held,
+		})
+		return err
+	})
+}
+
 // TestHeldEnter holds Enter down while the focus moves to a draft, as it does after a login.
 func TestHeldEnter(t *testing.T) {
 	s := serve(t)
 	carol := s.user("carol")
 	tb := s.open(1280, 800)
 	tb.logIn("alice")
-	tb.do(chromedp.SendKeys(chromedp.CSS("#text"), "half"), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-		_, err := cdp.Call(ctx, t, input.DispatchKeyEvent, input.DispatchKeyEventParams{
-			Type: input.DispatchKeyEventTypeKeyDown, Key: "Enter", Text: "\r", WindowsVirtualKeyCode: 13, AutoRepeat: new(true),
-		})
-		return err
-	}), chromedp.KeyEvent(" and whole\r"))
+	tb.do(chromedp.SendKeys(chromedp.CSS("#text"), "half"), enter(true), chromedp.KeyEvent(" and whole\r"))
 	if got := carol.expect("msg alice "); got != "msg alice half and whole" {
 		t.Errorf("everybody got %q", got)
 	}
+}
+
+// TestDoubleEnter presses Enter twice on a conversation, so the second one reaches its draft.
+func TestDoubleEnter(t *testing.T) {
+	s := serve(t)
+	carol := s.user("carol")
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	tb.do(chromedp.SendKeys(chromedp.CSS("#text"), "half"))
+	tb.run(`Object.defineProperty(KeyboardEvent.prototype, "timeStamp", { value: 1 }), null`) // however busy the machine is
+	tb.run(`document.querySelector("#conversations .row").focus()`)
+	tb.do(enter(false), enter(false), chromedp.KeyEvent(" and whole\r"))
+	if got := carol.expect("msg alice "); got != "msg alice half and whole" {
+		t.Errorf("everybody got %q", got)
+	}
+}
+
+// edit runs a command of the browser's Edit menu.
+func edit(command string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := cdp.Call(ctx, t, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: input.DispatchKeyEventTypeKeyDown, Commands: []string{command}})
+		return err
+	})
+}
+
+// TestUndo must not bring a private text into the public draft.
+func TestUndo(t *testing.T) {
+	s := serve(t)
+	s.user("bob")
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	tb.wait(`document.querySelector("#people-list").textContent.includes("bob")`)
+	tb.run(`[...document.querySelectorAll("#people-list .row")].find((e) => e.textContent.includes("bob")).click()`)
+	tb.do(chromedp.KeyEvent("secret"), edit("selectAll"), edit("delete"))
+	tb.click("#conversations .row")
+	tb.do(chromedp.KeyEvent("hello"))
+	tb.wait(draft + ` === "hello"`)
+	for range 8 {
+		if tb.do(edit("undo")); !strings.HasPrefix("hello", get[string](tb, draft)) {
+			t.Fatalf("the public draft is %q", get[string](tb, draft))
+		}
+	}
+	tb.wait(draft + ` === ""`)
 }
 
 // TestLongPaste pastes more than a message may have. The page rejects that, and the draft stays.
 func TestLongPaste(t *testing.T) {
 	s := serve(t)
 	tb := s.open(1280, 800)
-	edit := func(command string) chromedp.Action[chromedp.Void] {
-		return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-			_, err := cdp.Call(ctx, t, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: input.DispatchKeyEventTypeKeyDown, Commands: []string{command}})
-			return err
-		})
-	}
 	paste := func(where, text string) {
 		t.Helper()
 		tb.run(fmt.Sprintf(`document.addEventListener("copy", (event) => {

@@ -53,10 +53,10 @@ export class ComposeView {
     });
     text.addEventListener("keydown", (event) => {
       if (event.isComposing) return; // the key belongs to an input method
-      if (event.key === "Enter" && event.repeat) event.preventDefault(); // it may have been meant for a dialog
       if (event.key === "Tab" && !event.shiftKey && this.#complete()) event.preventDefault();
       else if (event.key !== "Shift") this.#completion = null;
     });
+    ignoreStrayEnter(text);
   }
 
   /**
@@ -68,6 +68,7 @@ export class ComposeView {
     if (current !== this.#conversation) {
       this.#conversation = current;
       this.#text.value = tab.get(`draft ${current}`);
+      forgetEdits(this.#text);
       this.#resize();
     }
     const wait = blocked > performance.now();
@@ -118,6 +119,37 @@ export class ComposeView {
     this.#changed();
     return true;
   }
+}
+
+/**
+ * Keeps Undo from bringing back the text of another conversation. Chromium forgets the edits of
+ * an element only when that leaves the document.
+ * @param {HTMLElement} text
+ */
+function forgetEdits(text) {
+  const focused = document.activeElement === text;
+  text.replaceWith(text);
+  if (focused) text.focus();
+}
+
+/** Two presses of a key within this many milliseconds may be one slip. */
+const doublePress = 500;
+
+/**
+ * An Enter in a dialog or a list moves the focus to the draft. If the user holds it or presses
+ * it twice, that must not send a draft which waits there.
+ * @param {HTMLElement} text
+ */
+function ignoreStrayEnter(text) {
+  let until = 0;
+  text.addEventListener("input", () => {
+    until = 0;
+  });
+  document.addEventListener("keydown", (event) => {
+    if (event.key !== "Enter" || event.isComposing) return;
+    if (event.target !== text) until = event.timeStamp + doublePress;
+    else if (event.repeat || event.timeStamp < until) event.preventDefault();
+  });
 }
 
 /** @typedef {{ before: string, after: string, names: string[], i: number }} Completion */
