@@ -39,6 +39,9 @@ func runClient(name, address string) error {
 	if strings.HasPrefix(name, "terse") {
 		return runTerse(name, address, os.Stdout)
 	}
+	if name == "careful" {
+		return runCareful(address, os.Stdout)
+	}
 	program, err := zoo.Find(name)
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package chatclient
 
 import (
+	"strings"
+
 	"parley/internal/conform"
 	"parley/proto"
 )
@@ -23,6 +25,7 @@ func whispering() []*conform.Check {
 func private(t *conform.ClientT) {
 	p := authorized(t)
 	to, text := t.Name("bob"), t.Text("this is for you alone")
+	listsToo(t, p, to)
 	for range 2 {
 		t.Choose("private", to, text)
 		p.Expect(sends("privmsg " + to + " " + text).Because(func(got string) string {
@@ -38,8 +41,20 @@ func private(t *conform.ClientT) {
 func privateRefused(t *conform.ClientT) {
 	p := authorized(t)
 	to, text := t.Name("nobody"), t.Text("are you there")
+	listsToo(t, p, to) // the recipient may leave before the message comes
 	showsReasons(t, p, func() {
 		t.Choose("private", to, text)
 		p.Expect(aMessage) // client-private covers the line
 	}, "msgok 1", "msgerr "+nobody)
+}
+
+// listsToo adds a name to the list of users, because a program may look up the recipient there.
+func listsToo(t *conform.ClientT, p *conform.Peer, name string) {
+	p.Answer(func(line string) (string, bool) {
+		command := strings.TrimSpace(line)
+		if command == "users" {
+			return queries[command] + " " + name, true
+		}
+		return unexpected(t, command)
+	})
 }
