@@ -143,10 +143,11 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 	for flaw, check := range map[string]string{
 		"error-after-help": "answers", "error-after-msg": "msg-answered", "error-after-login": "login", "error-after-users": "users",
 		"error-after-privmsg": "privmsg-delivered", "accepts-private-twice": "privmsg-delivered",
+		"no-break-after-login": "login", "no-break-after-privmsg": "privmsg-delivered", "copy-after-msg": "msg-answered",
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()
-			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "ten-in-one-segment"}
+			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "ten-in-one-segment"}
 			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: only}).Results {
 				if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == check) || failed && r.Cause == "" {
 					t.Errorf("%s %s: %s; cause: %q", r.Check.ID, r.Status, r.Message, r.Cause)

@@ -40,17 +40,22 @@ func following(t *conform.ServerT, p *conform.Peer) (lines []string) {
 }
 
 // withTrailer adds to h that it overlooks these lines after each answer to a command that begins
-// like this one. They may look like answers, so they count anywhere else.
+// like this one. They may look like answers, so they count anywhere else. An error comes from a
+// missing else, so it follows the command's refusals too.
 func withTrailer(h conform.Habit, command, answer string, lines []string) conform.Habit {
 	word, _, _ := strings.Cut(answer, " ")
+	words := []string{word}
+	if isError(lines[0]) {
+		words = append(words, strings.TrimSuffix(word, "ok")+"err")
+	}
 	var wants []conform.Want
 	for _, line := range lines {
-		shape := shapeOf(line)
-		wants = append(wants, conform.Want{Is: func(got string) bool { return shapeOf(got) == shape }})
+		start := startOf(line)
+		wants = append(wants, conform.Want{Is: func(got string) bool { return startOf(got) == start }})
 	}
 	h.Trailer = func(sent, got string) []conform.Want {
 		// After a missing answer, that of the fence seems to belong to another command.
-		if first, _, _ := strings.Cut(got, " "); first == word && (sent == command || word == "supported") {
+		if first, _, _ := strings.Cut(got, " "); slices.Contains(words, first) && (sent == command || word == "supported") {
 			return wants
 		}
 		return nil
@@ -58,6 +63,12 @@ func withTrailer(h conform.Habit, command, answer string, lines []string) confor
 	says := []string{h.Says, conform.Quote(strings.Join(lines, "\n")+"\n") + " after the answer to `" + command + "`"}
 	h.Says = strings.Join(slices.DeleteFunc(says, func(s string) bool { return s == "" }), ", and ")
 	return h
+}
+
+// startOf returns the first word of a line that is not a name. The rest may repeat the client's text.
+func startOf(line string) string {
+	word, _, _ := strings.Cut(shapeOf(line), " ")
+	return word
 }
 
 // noTrailer fails the check if lines follow the answer which p has just got for a command.

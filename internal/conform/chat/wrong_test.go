@@ -158,6 +158,12 @@ func (w *wrong) serve(g *guest) {
 		if command, ok := strings.CutPrefix(w.flaw, "error-after-"); ok && strings.HasPrefix(line, command) && !strings.Contains(answer, "err") {
 			g.out <- "cmderr command not supported"
 		}
+		if command, ok := strings.CutPrefix(w.flaw, "no-break-after-"); ok && strings.HasPrefix(line, command+" ") && !strings.HasPrefix(answer, "cmderr") {
+			g.out <- "cmderr command not supported"
+		}
+		if text, ok := strings.CutPrefix(line, "msg "); ok && w.flaw == "copy-after-msg" {
+			g.out <- "You: " + text
+		}
 		if w.flaw == "accepts-private-twice" && strings.HasPrefix(line, "privmsg") && answer == "msgok 1" {
 			g.out <- answer
 		}
