@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"parley/internal/conform/record"
+	"parley/internal/conform/rig"
 )
 
 // Offers reports whether the program's menu has an action.
@@ -68,10 +69,7 @@ const (
 // unfinished line, a finished one means that it is busy. It may pause, or wait for the answer to a
 // query. Node's readline drops what is typed meanwhile.
 func (t *ClientT) awaitMenu() {
-	if !t.Await(StartTime, func() bool { return t.Screen() != "" }) {
-		t.failIfEnded("to show its menu", 0)
-		t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
-	}
+	t.awaitStart()
 	t.Await(reaction, t.rig.Reacted)
 	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
 		asks := func() bool { return isUnfinished(t.Screen()) }
@@ -92,6 +90,18 @@ func (t *ClientT) awaitMenu() {
 	t.promptless = t.promptless || !prompts()
 }
 
+// awaitStart waits until the program shows something or connects by itself. In the second case, its
+// menu may come only after our first answer.
+func (t *ClientT) awaitStart() {
+	for range StartTime / reaction {
+		if t.Await(reaction, func() bool { return t.Screen() != "" }) || t.rig.HasConnected(t.ctx) {
+			return
+		}
+		t.failIfEnded("to show its menu", 0)
+	}
+	t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
+}
+
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
 // stays false for long.
 func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
@@ -109,6 +119,15 @@ func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(te
 func (t *ClientT) awaitQuestion() {
 	t.await(reaction, t.rig.Reacted)
 	t.awaitQuiet(pause)
+}
+
+// reply answers a question that the program asks only sometimes.
+func (t *ClientT) reply() {
+	if asker, ok := t.rig.Program.(rig.Asker); ok {
+		if keys, asked := asker.Reply(t.Screen()[t.typedAt:]); asked {
+			t.enter(keys)
+		}
+	}
 }
 
 func (t *ClientT) enter(keys string) {

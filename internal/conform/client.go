@@ -137,7 +137,10 @@ func (t *ClientT) await(within time.Duration, holds func() bool) bool {
 	t.waitsFor("output from the program")
 	ctx, cancel := t.within(within)
 	defer cancel()
-	held := t.rig.Await(ctx, func() bool { return t.rig.IsFull() || holds() })
+	held := t.rig.Await(ctx, func() bool {
+		t.reply()
+		return t.rig.IsFull() || holds()
+	})
 	t.failIfEndless(t.rig.IsFull())
 	if !held {
 		t.stopIfInterrupted()

@@ -2,6 +2,7 @@ package chatclient_test
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,10 +12,12 @@ import (
 	"testing"
 
 	"parley/internal/conform"
+	"parley/internal/conform/drive"
 )
 
-// runCareful is a client that sends private messages only to names in the list of users.
-func runCareful(address string, screen io.Writer) (err error) {
+// runCareful is a client that sends private messages only to names in the list of users. Its name can
+// make it connect before it shows anything, or ask a question after a refused login.
+func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
 	keys := bufio.NewScanner(os.Stdin)
@@ -28,30 +31,51 @@ func runCareful(address string, screen io.Writer) (err error) {
 		answer, _ := answers.ReadString('\n')
 		return answer
 	}
+	connect := func() {
+		if conn == nil {
+			conn, err = net.Dial("tcp", address)
+			answers = bufio.NewReader(conn)
+			fmt.Fprint(screen, ask("sync"))
+		}
+	}
+	if name == "careful-early" {
+		connect()
+	}
 	for choice := read("> "); choice != ""; choice = read("> ") {
 		switch choice {
 		case "1":
-			if conn, err = net.Dial("tcp", address); err != nil {
-				return err
-			}
-			answers = bufio.NewReader(conn)
-			fmt.Fprint(screen, ask("sync"))
+			connect()
 		case "3":
-			fmt.Fprint(screen, ask("login "+read("Name: ")))
+			answer := ask("login " + read("Name: "))
+			if fmt.Fprint(screen, answer); name == "careful-asking" && answer != "loginok\n" {
+				read("Try again? (y/n)\n")
+			}
 		case "5":
 			if to, text := read("To: "), read("Text: "); slices.Contains(strings.Fields(ask("users")), to) {
 				fmt.Fprint(screen, ask("privmsg "+to+" "+text))
 			}
 		}
 	}
-	return keys.Err()
+	return errors.Join(err, keys.Err())
 }
 
-func TestClientMayLookUpTheRecipient(t *testing.T) {
-	opts := conform.Options{Programs: programs(t, "careful"), Only: []string{"client-private", "client-private-refused"}}
-	for _, r := range run(t, opts).Results {
-		if r.Status != conform.Passed {
-			t.Error(describe(r))
-		}
+func TestCarefulClients(t *testing.T) {
+	keys, err := drive.ParseKeys("keys.toml", drive.Template+`questions = ["Try again?", "n"]`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, only := range map[string][]string{
+		"careful":        {"client-private", "client-private-refused"},
+		"careful-early":  {"client-login"},
+		"careful-asking": {"client-login-refused"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], name, "{host}:{port}"}, Keys: keys})
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantPassed(t, run(t, conform.Options{Programs: programs, Only: only}))
+		})
 	}
 }

@@ -39,8 +39,8 @@ func runClient(name, address string) error {
 	if strings.HasPrefix(name, "terse") {
 		return runTerse(name, address, os.Stdout)
 	}
-	if name == "careful" {
-		return runCareful(address, os.Stdout)
+	if strings.HasPrefix(name, "careful") {
+		return runCareful(name, address, os.Stdout)
 	}
 	program, err := zoo.Find(name)
 	if err != nil {

@@ -139,3 +139,5 @@ type program struct {
 func (p *program) Keys(action string, args ...string) (keys string, ok bool) {
 	return p.keys.typed(action, args, p.address)
 }
+
+func (p *program) Reply(shown string) (keys string, ok bool) { return p.keys.reply(shown) }

@@ -35,7 +35,12 @@ var actions = []action{
 	{name: "joke", asks: "choose “joke”"},
 	{name: "quit", asks: "choose “quit”"},
 	{name: "start", may: []string{"{host}", "{port}"}}, // before its menu
+	{name: questions},
 }
+
+// questions is no action. It has pairs: a question that the program asks only sometimes, and the
+// reply.
+const questions = "questions"
 
 func actionCalled(name string) (action, bool) {
 	i := slices.IndexFunc(actions, func(a action) bool { return a.name == name })
@@ -92,6 +97,13 @@ func validate(name string, lines []string) error {
 	if strings.Count(all, "\n") > len(lines)-1 && len(lines) > 0 {
 		return fmt.Errorf("%s: a line must not contain a line end; make it two elements", name)
 	}
+	if name == questions {
+		for pair := range slices.Chunk(lines, 2) {
+			if len(pair) < 2 || strings.TrimSpace(pair[0]) == "" {
+				return fmt.Errorf("%s: %q is not a question with its reply", name, pair)
+			}
+		}
+	}
 	return nil
 }
 
@@ -106,6 +118,19 @@ func actionNames() []string {
 // AsksForPort reports whether the menu asks for the port.
 func (k Keys) AsksForPort() bool {
 	return strings.Contains(strings.Join(slices.Concat(k["start"], k["connect"]), "\n"), "{port}")
+}
+
+// reply returns the keys for the question in the last line of shown, if there is one.
+func (k Keys) reply(shown string) (keys string, ok bool) {
+	const most = 1000 // bytes; this runs after each output, which may be one endless line
+	shown = strings.TrimSpace(shown[max(0, len(shown)-most):])
+	last := shown[strings.LastIndexByte(shown, '\n')+1:]
+	for pair := range slices.Chunk(k[questions], 2) {
+		if strings.Contains(last, strings.TrimSpace(pair[0])) {
+			return pair[1] + "\n", true
+		}
+	}
+	return "", false
 }
 
 // typed returns the keys for an action, with all placeholders replaced.

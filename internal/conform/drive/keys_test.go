@@ -24,6 +24,8 @@ func TestKeysThatAreWrong(t *testing.T) {
 		"connect = [\"1\"]\nquit = [\"{x}\"]":  "quit: unknown placeholder {x}; this action has none",
 		"connect = [\"1\"]\nlogin = [\"3\"]":   "login: the placeholder {name} is missing",
 		"connect = [\"1\"]\nquit = [\"9\\n\"]": "quit: a line must not contain a line end",
+		"connect = [\"1\"]\nquestions = [\"Again?\"]": `questions: ["Again?"] is not a question with its reply`,
+		"connect = [\"1\"]\nquestions = [\"\", \"n\"]": "is not a question with its reply",
 		"connect = [\"1\"]\nprivate = [\"5\", \"{to}\", \"{txt}\"]": "private: unknown placeholder {txt}; use {to} and {text}",
 	} {
 		if _, err := drive.ParseKeys("keys.toml", text); err == nil || !strings.Contains(err.Error(), want) {

@@ -45,6 +45,13 @@ type Witness interface {
 	Sees(question string) (bool, error)
 }
 
+// Asker is a [Program] that may ask questions which belong to no action, such as "Try again?".
+type Asker interface {
+	Program
+	// Reply returns the keys for a question at the end of shown. ok is false if there is none.
+	Reply(shown string) (keys string, ok bool)
+}
+
 // Rig is one running program with the listener to which it connects. It belongs to one
 // goroutine.
 type Rig struct {
@@ -54,6 +61,7 @@ type Rig struct {
 	Last    string // the last action on the program: something typed or sent
 
 	listener net.Listener
+	early    net.Conn // from HasConnected, for the next Accept
 	before   int // length of the screen at the last action
 }
 
@@ -76,6 +84,9 @@ func Start(ctx context.Context, programs Programs, listener net.Listener, shown 
 func (r *Rig) Close() {
 	r.Stop()
 	r.StopListening()
+	if r.early != nil {
+		_ = r.early.Close()
+	}
 }
 
 // The ports above those of services and below those that systems assign.
@@ -121,6 +132,10 @@ var past = time.Unix(1, 0)
 
 // Accept waits for a connection until ctx or the program ends.
 func (r *Rig) Accept(ctx context.Context) (net.Conn, error) {
+	if conn := r.early; conn != nil {
+		r.early = nil
+		return conn, nil
+	}
 	if l, ok := r.listener.(*net.TCPListener); ok {
 		_ = l.SetDeadline(time.Time{})
 		accepted := make(chan struct{})
@@ -138,6 +153,14 @@ func (r *Rig) Accept(ctx context.Context) (net.Conn, error) {
 		})
 	}
 	return r.listener.Accept()
+}
+
+// HasConnected reports whether a connection waits for [Rig.Accept].
+func (r *Rig) HasConnected(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Millisecond) // with no time at all, Go would not look
+	defer cancel()
+	r.early, _ = r.Accept(ctx)
+	return r.early != nil
 }
 
 // Await waits until holds returns true, which it checks whenever the program shows
