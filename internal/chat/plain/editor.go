@@ -34,7 +34,7 @@ func newEditor(in *os.File, out io.Writer, complete completer, pasted *pastes) (
 	screen := &leftEdge{in: terminal.Unmarked(in, pasted.insert, pasted.hold), out: out}
 	e.Instance, err = readline.NewFromConfig(&readline.Config{
 		Prompt: prompt, Stdin: screen, Stdout: screen, Stderr: out, AutoComplete: complete, Painter: paint,
-		FuncGetSize: func() (int, int) { return terminal.Size(in) }, // with 0 columns, readline would erase messages
+		FuncGetSize:        func() (int, int) { return terminal.Size(in) }, // with 0 columns, readline would erase messages
 		FuncOnWidthChanged: func(measure func()) { e.measure = measure },
 		FuncFilterInputRune: func(r rune) (rune, bool) {
 			if e.measure(); r == readline.CharCtrlZ {

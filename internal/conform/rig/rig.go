@@ -62,7 +62,7 @@ type Rig struct {
 
 	listener net.Listener
 	early    net.Conn // from HasConnected, for the next Accept
-	before   int // length of the screen at the last action
+	before   int      // length of the screen at the last action
 }
 
 // Start starts a program that connects to listener, which the rig then owns.
