@@ -158,13 +158,15 @@ func privmsgDelivered(t *conform.ServerT) {
 
 func privmsgOnlyRecipient(t *conform.ServerT) {
 	peers := members(t, "alice", "bob", "carol")
-	alice, bob, carol := peers[0], peers[1], peers[2]
+	alice, bob, carol, dave := peers[0], peers[1], peers[2], t.Connect("dave")
+	dave.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) && isMessage(line) }) // notices
 	alice.Send(privmsg(bob.Name, t.Text("for bob only")))
 	if _, ok := bob.Line(t.Timeout()); !ok {
 		t.Skip("it requires private messages, but none arrived: see privmsg-delivered")
 	}
 	first := answer(t, alice)
 	hearsNothing(t, carol, "it sends private messages to others than the recipient")
+	hearsNothing(t, dave, "it sends private messages to clients without a login")
 	const backToSender = "it sends private messages back to their sender"
 	if isMessage(first) {
 		t.FailBecause(backToSender, conform.ExtraLine, "only an answer to alice, the sender", "alice got %s", conform.Quote(first+"\n"))

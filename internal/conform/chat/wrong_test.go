@@ -447,7 +447,11 @@ func (w *wrong) whisper(g *guest, argument string) string {
 	case to == nil || !to.authorized:
 		return "msgerr incorrect recipient"
 	}
-	w.deliver(to, "privmsg "+g.name+" "+text)
+	for _, other := range w.guests {
+		if other == to || w.flaw == "private-to-strangers" && !other.authorized {
+			w.deliver(other, "privmsg "+g.name+" "+text)
+		}
+	}
 	if strings.HasSuffix(w.flaw, "without-number") {
 		return "msgok"
 	}
