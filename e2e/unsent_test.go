@@ -1,6 +1,10 @@
 package e2e
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
 
 // TestRefusedElsewhere opens another conversation before the refusal of a message arrives.
 func TestRefusedElsewhere(t *testing.T) {
@@ -43,5 +47,38 @@ func TestReturnToARefusal(t *testing.T) {
 	tb.wait(`document.querySelector("#log .refused")`)
 	if tb.do(twoFrames); !get[bool](tb, following) {
 		t.Error("the log has stopped at a message that was read")
+	}
+}
+
+// TestDoubleClick closes a conversation. The next one moves under the pointer, and must stay.
+func TestDoubleClick(t *testing.T) {
+	s := serve(t)
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	for _, name := range []string{"bob", "carol"} {
+		s.user(name).send("privmsg alice hello")
+		tb.wait(`document.querySelector("#conversations-list").textContent.includes(` + quote(name) + `)`)
+	}
+	for count := 1; count <= 2; count++ {
+		tb.run(fmt.Sprintf(`document.querySelector("#conversations .close").dispatchEvent(new MouseEvent("click", { detail: %d }))`, count))
+		tb.do(twoFrames)
+	}
+	if got := get[string](tb, `document.querySelector("#conversations-list").textContent`); strings.Contains(got, "bob") || !strings.Contains(got, "carol") {
+		t.Errorf("the conversations are %q", got)
+	}
+}
+
+// TestLongNameOnAPhone must leave room for the number of unread messages.
+func TestLongNameOnAPhone(t *testing.T) {
+	s := serve(t)
+	partner := s.user("AlexanderMontgomery2026")
+	tb := s.open(320, 640)
+	tb.wait(`document.querySelector("#people-list").textContent.includes("Alexander")`)
+	tb.run(`[...document.querySelectorAll("#people-list button")].find((b) => b.textContent.includes("Alexander")).click()`)
+	partner.send("msg hello")
+	const chats = `document.querySelector("#switch-conversations")`
+	tb.wait(chats + `.textContent === "Chats (1)"`)
+	if get[bool](tb, chats+`.scrollWidth > `+chats+`.clientWidth`) {
+		t.Error("the number is cut off")
 	}
 }

@@ -31,6 +31,8 @@ export function el(tag, className = "", ...children) {
 }
 
 /**
+ * Makes a button that ignores a double click which began elsewhere. The first click may remove a
+ * row, and the second would remove the one that takes its place.
  * @param {string} className
  * @param {string} text
  * @param {() => void} press
@@ -38,7 +40,11 @@ export function el(tag, className = "", ...children) {
 export function button(className, text, press) {
   const b = el("button", className, text);
   b.type = "button";
-  b.addEventListener("click", press);
+  let aimed = false;
+  b.addEventListener("click", (event) => {
+    aimed ||= event.detail < 2;
+    if (aimed) press();
+  });
   return b;
 }
 
