@@ -152,7 +152,8 @@ func (s *Server) ignoreBodies(nc net.Conn, state http.ConnState) {
 // into the kernel's buffer, so a slow client cannot prolong them.
 func (svc *service) limitDownloads(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		client, ok := r.Context().Value(visitorKey{}).(*visitor).client.(forwarded)
+		v := r.Context().Value(visitorKey{}).(*visitor)
+		client, ok := v.client.(forwarded)
 		if ok && strings.HasPrefix(r.URL.Path, "/get/") {
 			at := svc.downloads.enter(client.Addr(), false)
 			defer at.leave()
@@ -161,7 +162,17 @@ func (svc *service) limitDownloads(next http.Handler) http.Handler {
 				http.Error(w, "too many downloads from your address; try again later", http.StatusServiceUnavailable)
 				return
 			}
+			defer v.awaitSent(w)
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// awaitSent waits until the kernel has sent an answer, at most for answerTimeout. Afterwards a tail
+// would count only for the proxy, which has no limit. A close ends the wait.
+func (v *visitor) awaitSent(w http.ResponseWriter) {
+	_ = http.NewResponseController(w).Flush() // a failed write can leave a tail too
+	for until := time.Now().Add(answerTimeout); v.HasTail() && time.Now().Before(until); {
+		time.Sleep(50 * time.Millisecond)
+	}
 }

@@ -170,6 +170,12 @@ func (p *Patient) HungUp() (ended bool) {
 	return ended
 }
 
+// HasTail reports whether a close would leave a [Tail] now.
+func (p *Patient) HasTail() (has bool) {
+	p.control(func(fd uintptr) { has = notSent(int(fd)) > 0 })
+	return has
+}
+
 // control calls f with the socket, if there is one and it is open.
 func (p *Patient) control(f func(fd uintptr)) {
 	if socket, ok := p.Conn.(syscall.Conn); ok {
