@@ -232,6 +232,21 @@ func TestAdminManyProfiles(t *testing.T) {
 	}
 }
 
+// A request that Go does not read to its end makes room for the next one.
+func TestAdminOversizedRequests(t *testing.T) {
+	for header, want := range map[string]string{"Content-Length: 999999": "200", "X: " + strings.Repeat("x", 9000): "431"} {
+		opts := options()
+		opts.Admin = ":0"
+		_, addrs := start(t, opts)
+		for i := range 40 {
+			conn := sendHTTP(t, addrs["admin"], "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"+header+"\r\n\r\n")
+			if answer, _ := io.ReadAll(conn); !strings.HasPrefix(string(answer), "HTTP/1.1 "+want) {
+				t.Fatalf("request %d: %.40q, want %s", i, answer, want)
+			}
+		}
+	}
+}
+
 // sendHTTP sends a request on a new connection, which stays open until the test ends.
 func sendHTTP(t *testing.T, address, request string) net.Conn {
 	t.Helper()

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"io"
 	"log"
 	"log/slog"
 	"net"
@@ -93,7 +94,7 @@ func (v *visits) Accept() (net.Conn, error) {
 // after the other, and a browser can make each wait for seconds (P-73).
 func (v *visits) visitor(nc net.Conn, at place) *visitor {
 	s := v.svc.server
-	guest := &visitor{s.withTail(v.svc.patient(nc), at), at, nc.RemoteAddr(), func() bool { return true }}
+	guest := &visitor{s.withTail(v.svc.patient(nc), at), at, nc.RemoteAddr(), func() bool { return true }, &v.svc.unused}
 	if v.svc.secure != nil {
 		guest.stay = context.AfterFunc(s.accepting, func() { _ = guest.Patient.Close() })
 	}
@@ -124,6 +125,7 @@ type visitor struct {
 	place
 	client net.Addr    // of the present request, whose goroutine sets it
 	stay   func() bool // lets it outlive the beginning of a stop; false if that has closed it
+	unused *unused     // of its service
 }
 
 // RemoteAddr returns the address of the client, also behind a proxy.
@@ -135,6 +137,22 @@ func (v *visitor) answered() {
 	if v.Share.Wait(requestSize); !v.gate.allows(v.ip) {
 		_ = v.Close()
 	}
+}
+
+// Limits for discarding a visitor's input after our FIN, so that no reset destroys the answer.
+const (
+	httpLinger      = time.Second / 2
+	httpLingerBytes = 1 << 20
+)
+
+// CloseWrite ends the connection, and does not return. Only Go's HTTP server calls it, after a request
+// that is too long. That server would then sleep with the place, even if others need it.
+func (v *visitor) CloseWrite() error {
+	v.unused.track(v, http.StateIdle)
+	_ = v.Patient.CloseWrite() // an error shows at the read
+	_ = v.SetReadDeadline(time.Now().Add(httpLinger))
+	_, _ = io.CopyN(io.Discard, v, httpLingerBytes)
+	panic(http.ErrAbortHandler) // the server recovers, and closes the connection
 }
 
 // Close returns the place once the descriptor is free.
