@@ -16,17 +16,18 @@ func TestTemplateIsRight(t *testing.T) {
 
 func TestKeysThatAreWrong(t *testing.T) {
 	for text, want := range map[string]string{
-		``:                                             "keys for connect are missing",
-		`connect = 1`:                                  "incompatible types",
-		`connect = ["1"`:                               "keys.toml",
-		"connect = [\"1\"]\nlogon = [\"2\"]":           `unknown action "logon"; choose one of connect, disconnect, login`,
-		"connect = [\"1\", \"{name}\"]":                "connect: unknown placeholder {name}; use {host} and {port}",
-		"connect = [\"1\"]\nquit = [\"{x}\"]":          "quit: unknown placeholder {x}; this action has none",
-		"connect = [\"1\"]\nlogin = [\"3\"]":           "login: the placeholder {name} is missing",
-		"connect = [\"1\"]\nquit = [\"9\\n\"]":         "quit: a line must not contain a line end",
+		``:                                     "keys for connect are missing",
+		`connect = 1`:                          "incompatible types",
+		`connect = ["1"`:                       "keys.toml",
+		"connect = [\"1\"]\nlogon = [\"2\"]":   `unknown action "logon"; choose one of connect, disconnect, login`,
+		"connect = [\"1\", \"{name}\"]":        "connect: unknown placeholder {name}; use {host} and {port}",
+		"connect = [\"1\"]\nquit = [\"{x}\"]":  "quit: unknown placeholder {x}; this action has none",
+		"connect = [\"1\"]\nlogin = [\"3\"]":   "login: the placeholder {name} is missing",
+		"connect = [\"1\"]\nquit = [\"9\\n\"]": "quit: a line must not contain a line end",
+		"connect = [\"1\"]\nprivate = [\"5\", \"{to}\", \"{txt}\"]": "private: unknown placeholder {txt}; use {to} and {text}",
+
 		"connect = [\"1\"]\nquestions = [\"Again?\"]":  `questions: ["Again?"] is not a question with its reply`,
 		"connect = [\"1\"]\nquestions = [\"\", \"n\"]": "is not a question with its reply",
-		"connect = [\"1\"]\nprivate = [\"5\", \"{to}\", \"{txt}\"]": "private: unknown placeholder {txt}; use {to} and {text}",
 	} {
 		if _, err := drive.ParseKeys("keys.toml", text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %q", text, err, want)
