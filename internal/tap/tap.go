@@ -25,11 +25,14 @@ type Proxy struct {
 	// Failed reports a server that cannot be reached. The client's connection is closed.
 	Failed func(number int, err error)
 
-	turn sync.Mutex // see watcher
+	shared shared
 }
 
 // acceptPause prevents a busy loop while connections cannot be accepted.
 const acceptPause = 50 * time.Millisecond
+
+// lastReports is how long watchers continue after a stop. One flood can give them work for 20 s.
+const lastReports = 3 * time.Second
 
 // ErrOurselves means that the server's address is that of the proxy. Each connection would
 // cause another one.
@@ -41,7 +44,10 @@ func (p *Proxy) Run(ctx context.Context) error {
 	defer stop(nil)
 	defer context.AfterFunc(ctx, func() { _ = p.Listener.Close() })()
 	var running sync.WaitGroup
-	defer running.Wait()
+	defer func() {
+		defer time.AfterFunc(lastReports, func() { p.shared.late.Store(true) }).Stop()
+		running.Wait()
+	}()
 	for number := 1; ; number++ {
 		client, err := p.Listener.Accept()
 		for err != nil && ctx.Err() == nil { // such as no free descriptor
@@ -80,7 +86,7 @@ func (p *Proxy) serve(ctx context.Context, number int, client net.Conn) error {
 
 	// The server's address, and not ours, is what the client believes to talk to.
 	route := pcapng.Route{Client: addressOf(client.RemoteAddr()), Server: addressOf(server.RemoteAddr())}
-	w := newWatcher(p.Watch(number, time.Now(), route), &p.turn)
+	w := newWatcher(p.Watch(number, time.Now(), route), &p.shared)
 	defer w.close()
 	var both sync.WaitGroup
 	both.Go(func() { pass(w, proto.Client, client, server) })

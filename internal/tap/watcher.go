@@ -2,6 +2,7 @@ package tap
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"parley/internal/pcapng"
@@ -12,11 +13,21 @@ import (
 // Beyond it, bytes are reported as lost: the connection itself never waits.
 const maxBehind = 4 << 20
 
+// If maxAllBehind bytes wait in all, each connection has room for minBehind. Closed ones count too.
+const maxAllBehind, minBehind = 64 << 20, 4 << 10
+
+// shared is common to the watchers of a proxy.
+type shared struct {
+	turn  sync.Mutex   // held by the one watcher that reports: the others' processors are for the connections
+	late  atomic.Bool  // the proxy has stopped, and waits no longer: further bytes count as lost
+	bytes atomic.Int64 // in all queues
+}
+
 // watcher reports the events of one connection in order, from its own goroutine.
 type watcher struct {
 	to     pcapng.Conversation
-	turn   *sync.Mutex // held by the one watcher that reports: the others' processors are for the connections
-	mu     sync.Mutex  // guards the fields below
+	all    *shared
+	mu     sync.Mutex // guards the fields below
 	queue  []event
 	bytes  int
 	closed bool
@@ -37,8 +48,8 @@ type event struct {
 // size returns the bytes of memory that the event needs.
 func (e event) size() int { return 80 + len(e.bytes) }
 
-func newWatcher(to pcapng.Conversation, turn *sync.Mutex) *watcher {
-	w := &watcher{to: to, turn: turn, wake: make(chan struct{}, 1), done: make(chan struct{})}
+func newWatcher(to pcapng.Conversation, all *shared) *watcher {
+	w := &watcher{to: to, all: all, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go w.run()
 	return w
 }
@@ -46,7 +57,7 @@ func newWatcher(to pcapng.Conversation, turn *sync.Mutex) *watcher {
 func (w *watcher) send(from proto.Side, b []byte) {
 	e := event{at: time.Now(), from: from}
 	w.mu.Lock()
-	if full := w.bytes+len(b) > maxBehind; full {
+	if behind := w.bytes + len(b); behind > maxBehind || behind > minBehind && w.all.bytes.Load() > maxAllBehind {
 		e.lost = len(b)
 	} else {
 		e.bytes = append([]byte(nil), b...)
@@ -70,6 +81,7 @@ func (w *watcher) add(e event) {
 	}
 	w.queue = append(w.queue, e)
 	w.bytes += e.size()
+	w.all.bytes.Add(int64(e.size()))
 	w.signal()
 }
 
@@ -96,12 +108,14 @@ func (w *watcher) run() {
 		queue, closed := w.queue, w.closed
 		w.queue = nil
 		w.mu.Unlock()
-		for _, e := range queue {
-			w.turn.Lock()
+		for i, e := range queue {
+			queue[i] = event{} // its bytes will no longer count
+			w.all.turn.Lock()
 			w.report(e)
-			w.turn.Unlock()
+			w.all.turn.Unlock()
 			w.mu.Lock()
 			w.bytes -= e.size()
+			w.all.bytes.Add(-int64(e.size()))
 			w.mu.Unlock()
 		}
 		if closed {
@@ -114,8 +128,8 @@ func (w *watcher) report(e event) {
 	switch {
 	case e.end:
 		w.to.End(e.at, e.from, e.reset)
-	case e.lost > 0:
-		w.to.Lose(e.at, e.from, e.lost)
+	case e.lost > 0, w.all.late.Load():
+		w.to.Lose(e.at, e.from, e.lost+len(e.bytes))
 	default:
 		w.to.Send(e.at, e.from, e.bytes)
 	}
