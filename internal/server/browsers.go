@@ -103,7 +103,10 @@ func (svc *service) browse(nc net.Conn, end func(web.Ending)) {
 		return
 	}
 	s, remote := svc.server, remoteOf(nc)
-	at := s.gate.enter(remote.Addr(), true)
+	at := place{gate: s.gate, ip: remote.Addr(), limit: notAllowed}
+	if s.welcomes(s.gate, at.ip) { // a banned client can make its last line wait, so it gets no place meanwhile
+		at = s.gate.enter(at.ip, true)
+	}
 	if at.taken {
 		visitorOf(nc).leave()
 		s.withTail(visitorOf(nc).Patient, at)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -190,4 +191,31 @@ func TestUnreadOutputKeepsAPlace(t *testing.T) {
 	}
 	srv.Close()
 	lastWords(t, conns[0], rest)
+}
+
+// A banned address still gets the page and a WebSocket. What it leaves unread must not keep others out.
+//
+// Rules: P-72, P-75
+func TestBannedOutputHasNoPlace(t *testing.T) {
+	const closing = 16
+	opts := options()
+	opts.Web, opts.MaxConns, opts.PeerTimeout = "127.0.0.1:0", 1, time.Hour
+	srv, addrs := start(t, opts)
+	srv.Operate(t.Context(), order(t, "ban", "127.0.0.1"))
+	var conns []net.Conn
+	for range 2 * closing {
+		conn := dialNarrow(t, addrs["web"])
+		io.WriteString(conn, "GET /assets/chat.js HTTP/1.1\r\nHost: localhost\r\n\r\n"+
+			"GET /ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"+
+			"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
+		conns = append(conns, conn)
+	}
+	for tick, deadline := time.Tick(patience/100), time.Now().Add(patience); len(conns) > closing; {
+		if (<-tick).After(deadline) {
+			t.Fatalf("%d connections still count", len(conns))
+		}
+		conns = slices.DeleteFunc(conns, func(c net.Conn) bool { return !inKernel(t, c) })
+	}
+	srv.Operate(t.Context(), order(t, "unban", "127.0.0.1"))
+	dial(t, addrs["chat"]).expect("login alice", "loginok")
 }

@@ -191,7 +191,12 @@ func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 		wire.Abandon(fd, s.peerTimeout)
 		return
 	}
-	at := g.overstay(ip)
+	at := &place{gate: g, ip: ip}
+	if s.welcomes(g, ip) {
+		at = g.overstay(ip)
+	} else if !at.partBelow(maxClosing / 2) { // a banned address must not fill the gate with refusals (P-75)
+		at = nil
+	}
 	if at == nil {
 		if s.accepting.Err() == nil { // a stop leaves all tails to the kernel
 			tail.Drop()
