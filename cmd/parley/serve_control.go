@@ -125,7 +125,9 @@ func (o *operator) reload(ctx context.Context) (reply control.Reply, err error) 
 	for _, group := range f.groups() {
 		f.settings.flags.AddFlagSet(group)
 	}
-	read := func() error { return errors.Join(f.settings.flags.Parse(o.w.args), f.read(o.w.environ)) }
+	read := func() error {
+		return errors.Join(f.settings.flags.Parse(o.w.args), f.read(o.w.environ), f.settings.rereadable())
+	}
 	if err := blocking.Call(ctx, read); err != nil {
 		return reply, err
 	}

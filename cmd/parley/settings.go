@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,6 +42,15 @@ func (s *settings) apply(environ []string) error {
 		return nil
 	}
 	return s.applyFile(s.config)
+}
+
+// rereadable returns an error if the file is a pipe. That is empty after the first read, so all its
+// settings would have their defaults again.
+func (s *settings) rereadable() error {
+	if info, err := os.Stat(s.config); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+		return fmt.Errorf("--config: %s is a pipe, which the server can read only once; name a regular file", s.config)
+	}
+	return nil
 }
 
 // variable returns the environment variable for a flag: PARLEY_SPAM_RATE for spam-rate.

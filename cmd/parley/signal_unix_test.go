@@ -9,12 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/creack/pty"
 
+	"parley/internal/control"
 	"parley/internal/history"
 )
 
@@ -103,5 +105,18 @@ func TestStopDuringReload(t *testing.T) {
 	defer time.AfterFunc(patience, func() { server.Process.Kill() }).Stop()
 	if err := server.Wait(); err != nil {
 		t.Errorf("the server ended with %v, want exit code 0", err)
+	}
+}
+
+// A pipe is empty when it is read again. A reload must not take that for settings without a token or lists.
+func TestReloadOfAPipe(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "s")
+	server, _ := startServerWith(t, func(server *exec.Cmd) { server.Stdin = strings.NewReader(`allow = "192.0.2.1"`) },
+		"--config", "/dev/stdin", "--control", socket)
+	defer server.Wait()
+	defer server.Process.Kill()
+	reply, err := control.Ask(t.Context(), socket, control.Request{Command: "reload"})
+	if err != nil || !strings.Contains(reply.Error, "is a pipe") {
+		t.Errorf("got %q and applied %v (%v), want a refusal", reply.Error, reply.Applied, err)
 	}
 }
