@@ -20,8 +20,8 @@ const (
 	// many of these tiles there are.
 	remembered = 10 * time.Minute
 	maxEnded   = 1000
-	// maxStudents limits the rows of the table.
-	maxStudents = 1000
+	// maxStudents limits the rows of the table. The first safeStudents are never replaced.
+	maxStudents, safeStudents = 1000, 500
 	// A board's room is one of memoryShare of the memory limit, but at most maxRoom bytes.
 	memoryShare, maxRoom = 32, 32 << 20
 )
@@ -113,13 +113,13 @@ func (b *Board) student(name string) *student {
 }
 
 // leastStudent returns the row that a new one replaces if the table is full. It has the fewest
-// steps, and is the newest of these, so a client that changes its name a thousand times removes
-// no other student. If all rows have connections, leastStudent returns -1.
+// steps, and is the newest of these. A client can give its steps to a thousand names, so the first
+// rows stay whatever they have. If all other rows have connections, leastStudent returns -1.
 func (b *Board) leastStudent() int {
 	count := func(s steps) int { return bits.OnesCount8(uint8(s)) }
 	least := -1
 	for i, s := range b.students {
-		if s.open == 0 && (least < 0 || count(s.Steps) <= count(b.students[least].Steps)) {
+		if i >= safeStudents && s.open == 0 && (least < 0 || count(s.Steps) <= count(b.students[least].Steps)) {
 			least = i
 		}
 	}

@@ -269,6 +269,24 @@ func TestManyLogins(t *testing.T) {
 	}
 }
 
+// Each new name of a connection gets its steps. That must not remove the class that was there before.
+func TestManyLoginsWithMoreSteps(t *testing.T) {
+	b := board.New(0)
+	gone, flood := b.Connect(time.Now(), 1, "chat", "x"), b.Connect(time.Now(), 2, "chat", "y")
+	gone.Received(time.Now(), []byte("login gone\n"))
+	gone.Sent(time.Now(), []byte("loginok\n"), true)
+	gone.Ended(time.Now(), "left")
+	flood.Received(time.Now(), []byte("joke\n"))
+	flood.Sent(time.Now(), []byte("joke x\n"), true)
+	for i := range 1100 {
+		flood.Received(time.Now(), fmt.Appendf(nil, "login x%d\n", i))
+		flood.Sent(time.Now(), []byte("loginok\n"), true)
+	}
+	if table := get(t, b, "students.csv"); !strings.Contains(table, "\ngone,") {
+		t.Errorf("the student is missing among %d", strings.Count(table, "\n")-1)
+	}
+}
+
 // Nobody sees the board without its secret.
 func TestSecret(t *testing.T) {
 	b := board.New(0)
