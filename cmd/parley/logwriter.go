@@ -1,8 +1,8 @@
 package main
 
 import (
-	"fmt"
 	"io"
+	"log/slog"
 	"sync/atomic"
 	"time"
 )
@@ -19,13 +19,14 @@ const (
 // counts them.
 type logWriter struct {
 	to      io.Writer
-	lines   chan []byte // filled by any goroutine; closed by close
+	direct  *slog.Logger // writes to it without the queue, in the format of the other lines
+	lines   chan []byte  // filled by any goroutine; closed by close
 	dropped atomic.Uint64
 	done    chan struct{} // closed when all is written
 }
 
-func newLogWriter(to io.Writer) *logWriter {
-	w := &logWriter{to: to, lines: make(chan []byte, logBacklog), done: make(chan struct{})}
+func newLogWriter(to io.Writer, direct *slog.Logger) *logWriter {
+	w := &logWriter{to: to, direct: direct, lines: make(chan []byte, logBacklog), done: make(chan struct{})}
 	go w.run()
 	return w
 }
@@ -51,7 +52,7 @@ func (w *logWriter) run() {
 
 func (w *logWriter) reportDropped() {
 	if n := w.dropped.Swap(0); n > 0 {
-		fmt.Fprintf(w.to, "parley: dropped %d lines of the log, because nobody read them in time\n", n)
+		w.direct.Warn("dropped lines of the log, because nobody read them in time", "lines", n)
 	}
 }
 

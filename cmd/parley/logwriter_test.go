@@ -1,8 +1,10 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,7 +15,7 @@ import (
 func TestLogWriterNeverWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, w := io.Pipe()
-		log := newLogWriter(w)
+		log := newLogWriter(w, slog.New(slog.NewJSONHandler(w, nil)))
 		const lines = 3 * logBacklog
 		for i := range lines {
 			fmt.Fprintf(log, "line %d\n", i)
@@ -29,9 +31,8 @@ func TestLogWriterNeverWaits(t *testing.T) {
 		text := <-read
 		got, dropped := 0, 0
 		for line := range strings.Lines(text) {
-			n := 0
-			if _, err := fmt.Sscanf(line, "parley: dropped %d lines of the log", &n); err == nil {
-				dropped += n
+			if report := new(struct{ Lines int }); json.Unmarshal([]byte(line), report) == nil {
+				dropped += report.Lines
 			} else {
 				got++
 			}

@@ -160,7 +160,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 		return err
 	}
 	signal.Ignore(syscall.SIGPIPE) // else the server dies with the program that reads its log
-	log := newLogWriter(w.err)
+	log := newLogWriter(w.err, f.logger(w.err, slog.LevelWarn))
 	defer log.close()
 	hangups, level := catchHangups(), new(slog.LevelVar)
 	level.Set(f.level())

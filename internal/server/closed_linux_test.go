@@ -193,7 +193,7 @@ func TestUnreadOutputKeepsAPlace(t *testing.T) {
 	lastWords(t, conns[0], rest)
 }
 
-// A banned address still gets the page and a WebSocket. What it leaves unread must not keep others out.
+// A banned address still gets the page and a WebSocket. Its unread output must not keep others out.
 //
 // Rules: P-72, P-75
 func TestBannedOutputHasNoPlace(t *testing.T) {
