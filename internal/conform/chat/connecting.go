@@ -249,7 +249,7 @@ func overlookMore(t *conform.ServerT, p *conform.Peer, answer, next string) {
 		more = append(more, next)
 	}
 	if slices.ContainsFunc(more, conform.IsHelp) {
-		t.Overlook(withTrailer(conform.Habit{}, "help", answer, more))
+		t.Overlook(withTrailer(conform.Habit{}, "help", answer, more, false))
 		return
 	}
 	t.Overlook(conform.Habit{

@@ -147,7 +147,7 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()
-			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "ten-in-one-segment"}
+			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "answers-in-order", "ten-in-one-segment"}
 			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: only}).Results {
 				if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == check) || failed && r.Cause == "" {
 					t.Errorf("%s %s: %s; cause: %q", r.Check.ID, r.Status, r.Message, r.Cause)

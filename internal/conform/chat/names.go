@@ -158,6 +158,7 @@ func loginAccepted(t *conform.ServerT) {
 	}))
 	alice.PassOver(isNotice)
 	more := trailer(t, alice, "loginok")
+	refusals := len(more) > 0 && isError(more[0]) && followsRefusal(t, alice)
 	if len(more) == 0 {
 		alice.Quiet()
 		alice.Silent(conform.Silence) // a late second answer can pass for the fence's, and nobody looks after she has left
@@ -173,7 +174,7 @@ func loginAccepted(t *conform.ServerT) {
 		h.Says = "the extra lines about clients with a login"
 	}
 	if len(more) > 0 {
-		t.Overlook(withTrailer(h, "login", "loginok", more))
+		t.Overlook(withTrailer(h, "login", "loginok", more, refusals))
 		failTrailer(t, alice, secondLine, "loginok", more[0])
 	}
 	if len(notices) > 0 {

@@ -28,7 +28,7 @@ func TestLongAnswerIsNotOverlooked(t *testing.T) {
 }
 
 func TestTrailerOfTheFenceAfterAMissingAnswer(t *testing.T) {
-	h := withTrailer(conform.Habit{}, "help", "supported msg", []string{notSupported})
+	h := withTrailer(conform.Habit{}, "help", "supported msg", []string{notSupported}, false)
 	if len(h.Trailer("msg", "supported msg")) != 1 {
 		t.Error("the trailer would count as an answer")
 	}

@@ -40,12 +40,12 @@ func following(t *conform.ServerT, p *conform.Peer) (lines []string) {
 }
 
 // withTrailer adds to h that it overlooks these lines after each answer to a command that begins
-// like this one. They may look like answers, so they count anywhere else. An error comes from a
-// missing else, so it follows the command's refusals too.
-func withTrailer(h conform.Habit, command, answer string, lines []string) conform.Habit {
+// like this one. They may look like answers, so they count anywhere else. With refusals, they
+// follow the command's refusals too.
+func withTrailer(h conform.Habit, command, answer string, lines []string, refusals bool) conform.Habit {
 	word, _, _ := strings.Cut(answer, " ")
 	words := []string{word}
-	if isError(lines[0]) {
+	if refusals {
 		words = append(words, strings.TrimSuffix(word, "ok")+"err")
 	}
 	var wants []conform.Want
@@ -65,6 +65,14 @@ func withTrailer(h conform.Habit, command, answer string, lines []string) confor
 	return h
 }
 
+// followsRefusal reports whether a refused login has a trailer too. If it has none, the next answer
+// must not pass for one.
+func followsRefusal(t *conform.ServerT, p *conform.Peer) bool {
+	p.TrySend("login not-a-name\n")
+	p.Line(t.Timeout())
+	return len(following(t, p)) > 0
+}
+
 // startOf returns the first word of a line that is not a name. The rest may repeat the client's text.
 func startOf(line string) string {
 	word, _, _ := strings.Cut(shapeOf(line), " ")
@@ -74,7 +82,7 @@ func startOf(line string) string {
 // noTrailer fails the check if lines follow the answer which p has just got for a command.
 func noTrailer(t *conform.ServerT, p *conform.Peer, command, answer string) {
 	if lines := trailer(t, p, answer); len(lines) > 0 {
-		t.Overlook(withTrailer(conform.Habit{}, command, answer, lines))
+		t.Overlook(withTrailer(conform.Habit{}, command, answer, lines, isError(lines[0])))
 		failTrailer(t, p, secondLine, answer, lines[0])
 	}
 }
