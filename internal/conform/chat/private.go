@@ -158,8 +158,10 @@ func privmsgDelivered(t *conform.ServerT) {
 
 func privmsgOnlyRecipient(t *conform.ServerT) {
 	peers := members(t, "alice", "bob", "carol")
-	alice, bob, carol, dave := peers[0], peers[1], peers[2], t.Connect("dave")
+	alice, bob, carol, dave := peers[0], peers[1], peers[2], t.Dial("dave")
 	dave.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) && isMessage(line) }) // notices
+	dave.Send(t.Fence().Command)
+	dave.Line(t.Timeout()) // a server that serves only three clients is no reason to skip
 	alice.Send(privmsg(bob.Name, t.Text("for bob only")))
 	if _, ok := bob.Line(t.Timeout()); !ok {
 		t.Skip("it requires private messages, but none arrived: see privmsg-delivered")
