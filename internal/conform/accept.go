@@ -36,6 +36,12 @@ func (t *ClientT) Accept(who string) *Peer {
 	p := newPeer(t.T, who, conn)
 	p.program, p.Arrived = t, t.rig.Wake
 	p.Read()
+	if t.Screen() == "" && t.rig.Last != "" && !t.ByHand() { // it has connected by itself, and may still be starting
+		t.await(StartTime, func() bool {
+			_, spoke := p.Peek()
+			return spoke || p.Pending() != "" || p.IsEnded() || t.Screen() != ""
+		})
+	}
 	return p
 }
 

@@ -10,13 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/internal/conform"
 	"parley/internal/conform/drive"
 )
 
 // runCareful is a client that sends private messages only to names in the list of users. Its name can
-// make it connect before it shows anything, or ask a question after a refused login.
+// make it connect before it shows anything, pause then, or ask a question after a refused login.
 func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -35,10 +36,13 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		if conn == nil {
 			conn, err = net.Dial("tcp", address)
 			answers = bufio.NewReader(conn)
+			if name == "careful-early-slow" {
+				<-time.After(2 * conform.DefaultTimeout)
+			}
 			fmt.Fprint(screen, ask("sync"))
 		}
 	}
-	if name == "careful-early" {
+	if strings.HasPrefix(name, "careful-early") {
 		connect()
 	}
 	for choice := read("> "); choice != ""; choice = read("> ") {
@@ -65,9 +69,10 @@ func TestCarefulClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, only := range map[string][]string{
-		"careful":        {"client-private", "client-private-refused"},
-		"careful-early":  {"client-login"},
-		"careful-asking": {"client-login-refused"},
+		"careful":            {"client-private", "client-private-refused"},
+		"careful-early":      {"client-login"},
+		"careful-early-slow": {"client-sync"},
+		"careful-asking":     {"client-login-refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
