@@ -139,11 +139,8 @@ func (v *visitor) answered() {
 	}
 }
 
-// Limits for discarding a visitor's input after our FIN, so that no reset destroys the answer.
-const (
-	httpLinger      = time.Second / 2
-	httpLingerBytes = 1 << 20
-)
+// httpLinger is how long we discard a visitor's input after our FIN, so that no reset destroys the answer.
+const httpLinger = time.Second / 2
 
 // CloseWrite ends the connection, and does not return. Only Go's HTTP server calls it, after a request
 // that is too long. That server would then sleep with the place, even if others need it.
@@ -151,7 +148,7 @@ func (v *visitor) CloseWrite() error {
 	v.unused.track(v, http.StateIdle)
 	_ = v.Patient.CloseWrite() // an error shows at the read
 	_ = v.SetReadDeadline(time.Now().Add(httpLinger))
-	_, _ = io.CopyN(io.Discard, v, httpLingerBytes)
+	_, _ = io.Copy(io.Discard, v)
 	panic(http.ErrAbortHandler) // the server recovers, and closes the connection
 }
 

@@ -172,7 +172,8 @@ func (svc *service) limitDownloads(next http.Handler) http.Handler {
 // would count only for the proxy, which has no limit. A close ends the wait.
 func (v *visitor) awaitSent(w http.ResponseWriter) {
 	_ = http.NewResponseController(w).Flush() // a failed write can leave a tail too
-	for until := time.Now().Add(answerTimeout); v.HasTail() && time.Now().Before(until); {
-		time.Sleep(50 * time.Millisecond)
+	until := time.Now().Add(answerTimeout)
+	for pause := time.Millisecond; v.HasTail() && time.Now().Before(until); pause = min(2*pause, 50*time.Millisecond) {
+		time.Sleep(pause) // short at first, because the proxy's next request waits meanwhile
 	}
 }
