@@ -31,9 +31,6 @@ type Proxy struct {
 // acceptPause prevents a busy loop while connections cannot be accepted.
 const acceptPause = 50 * time.Millisecond
 
-// lastReports is how long watchers continue after a stop. One flood can give them work for 20 s.
-const lastReports = 3 * time.Second
-
 // ErrOurselves means that the server's address is that of the proxy. Each connection would
 // cause another one.
 var ErrOurselves = errors.New("the server has the same address as the tap")
@@ -44,10 +41,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 	defer stop(nil)
 	defer context.AfterFunc(ctx, func() { _ = p.Listener.Close() })()
 	var running sync.WaitGroup
-	defer func() {
-		defer time.AfterFunc(lastReports, func() { p.shared.late.Store(true) }).Stop()
-		running.Wait()
-	}()
+	defer running.Wait()
 	for number := 1; ; number++ {
 		client, err := p.Listener.Accept()
 		for err != nil && ctx.Err() == nil { // such as no free descriptor

@@ -298,31 +298,3 @@ func TestJSONIsSafeForTerminals(t *testing.T) {
 		t.Errorf("got %q", &out)
 	}
 }
-
-// plodding needs 100 ms for each segment.
-type plodding struct {
-	notes
-	sent, lost int
-}
-
-func (p *plodding) Send(_ time.Time, _ proto.Side, b []byte) {
-	time.Sleep(100 * time.Millisecond) //nolint:forbidigo // a slow terminal; real sockets rule out synctest
-	p.sent += len(b)
-}
-func (p *plodding) Lose(_ time.Time, _ proto.Side, n int) { p.lost += n }
-
-// A stop does not wait for all that a watcher has not seen yet.
-func TestStopLeavesTheBacklog(t *testing.T) {
-	const segments = 100
-	seen := new(plodding)
-	t.Run("until the stop", func(t *testing.T) {
-		client, server := connect(t, seen)
-		for range segments {
-			fmt.Fprint(client, "x")
-			expect(t, server, "x")
-		}
-	})
-	if seen.lost == 0 || seen.sent+seen.lost != segments {
-		t.Errorf("of %d bytes, the watcher got %d and missed %d", segments, seen.sent, seen.lost)
-	}
-}

@@ -19,7 +19,6 @@ const maxAllBehind, minBehind = 64 << 20, 4 << 10
 // shared is common to the watchers of a proxy.
 type shared struct {
 	turn  sync.Mutex   // held by the one watcher that reports: the others' processors are for the connections
-	late  atomic.Bool  // the proxy has stopped, and waits no longer: further bytes count as lost
 	bytes atomic.Int64 // in all queues
 }
 
@@ -128,8 +127,8 @@ func (w *watcher) report(e event) {
 	switch {
 	case e.end:
 		w.to.End(e.at, e.from, e.reset)
-	case e.lost > 0, w.all.late.Load():
-		w.to.Lose(e.at, e.from, e.lost+len(e.bytes))
+	case e.lost > 0:
+		w.to.Lose(e.at, e.from, e.lost)
 	default:
 		w.to.Send(e.at, e.from, e.bytes)
 	}
