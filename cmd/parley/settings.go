@@ -44,11 +44,11 @@ func (s *settings) apply(environ []string) error {
 	return s.applyFile(s.config)
 }
 
-// rereadable returns an error if the file is a pipe. That is empty after the first read, so all its
-// settings would have their defaults again.
+// rereadable returns an error if the file is a pipe. That is usually empty after the first read, so all
+// its settings would have their defaults again.
 func (s *settings) rereadable() error {
 	if info, err := os.Stat(s.config); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
-		return fmt.Errorf("--config: %s is a pipe, which the server can read only once; name a regular file", s.config)
+		return fmt.Errorf("--config: %s is a pipe, which may be empty at a reload; name a regular file", s.config)
 	}
 	return nil
 }
