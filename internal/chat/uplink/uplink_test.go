@@ -294,6 +294,21 @@ func TestSlowLinkCatchesUp(t *testing.T) {
 	})
 }
 
+// Others choose how long the results are. A disconnect would lose the private messages behind them.
+func TestSlowLinkGetsABlock(t *testing.T) {
+	for line, cmd := range map[string]proto.Command{
+		"search word": {Verb: proto.Search, Text: []byte("word")},
+		"history 5":   {Verb: proto.History, Page: proto.Page{N: 5}},
+	} {
+		run(t, []string{greeting + "|> " + line + "|slowly|" + cmd.Verb.String() + " 0|privmsg bob psst"}, func(t *testing.T, u *uplink.Uplink) {
+			u.Send(&uplink.Request{Command: cmd})
+			if err := next[uplink.Answer](t, u).Err; err != nil {
+				t.Errorf("%s: %v", line, err)
+			}
+		})
+	}
+}
+
 // Without an ID to continue from, a catch-up would deliver the whole history.
 //
 // Rules: P-76
