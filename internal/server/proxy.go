@@ -148,13 +148,22 @@ func (s *Server) ignoreBodies(nc net.Conn, state http.ConnState) {
 	}
 }
 
+// downloadPause is how long the client of a download may take nothing. On a link that a class
+// shares, TCP often waits longer than the chat's write timeout until it repeats a segment.
+const downloadPause = time.Minute
+
 // limitDownloads counts a download through a proxy as a connection of its client. Other answers fit
 // into the kernel's buffer, so a slow client cannot prolong them.
 func (svc *service) limitDownloads(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		v := r.Context().Value(visitorKey{}).(*visitor)
 		client, ok := v.client.(forwarded)
-		if ok && strings.HasPrefix(r.URL.Path, "/get/") {
+		isDownload := strings.HasPrefix(r.URL.Path, "/get/")
+		if isDownload {
+			v.SetTimeout(max(svc.opts.WriteTimeout, downloadPause))
+			defer v.SetTimeout(svc.opts.WriteTimeout) // the connection may still become a WebSocket
+		}
+		if ok && isDownload {
 			at := svc.downloads.enter(client.Addr(), false)
 			defer at.leave()
 			if !at.taken {

@@ -15,7 +15,7 @@ import (
 // times out, even if the peer has taken some bytes, so TLS runs on top of a Patient.
 type Patient struct {
 	net.Conn
-	Timeout time.Duration
+	Timeout time.Duration // once the connection is in use, only SetTimeout may change it
 	// MaxRead is like a read deadline in bytes: reads fail after so many, until the caller sets
 	// the read deadline again. It limits what TLS collects within one call. 0 is no limit.
 	MaxRead int
@@ -86,7 +86,7 @@ const attempts = 10
 // Write fails after the timeout if the peer takes nothing.
 func (p *Patient) Write(b []byte) (written int, err error) {
 	for idle := 0; written < len(b); {
-		if err := p.arm(time.Now().Add(p.Timeout / attempts)); err != nil {
+		if err := p.arm(); err != nil {
 			return written, err
 		}
 		n, err := p.Conn.Write(b[written:])
@@ -117,11 +117,11 @@ func (p *Patient) adjust(change func() bool) {
 	}
 }
 
-// arm sets the connection's deadline to next, or to the limit if that is earlier.
-func (p *Patient) arm(next time.Time) error {
+// arm sets the connection's deadline to the next attempt, or to the limit if that is earlier.
+func (p *Patient) arm() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.next = next
+	p.next = time.Now().Add(p.Timeout / attempts)
 	return p.set()
 }
 
@@ -138,6 +138,13 @@ func (p *Patient) expired() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return !p.limit.IsZero() && !time.Now().Before(p.limit)
+}
+
+// SetTimeout changes Timeout.
+func (p *Patient) SetTimeout(timeout time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.Timeout = timeout
 }
 
 // SetWriteDeadline also limits the present write.
