@@ -20,6 +20,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 
 	"parley/internal/wire"
 	"parley/proto"
@@ -52,7 +53,8 @@ type Client struct {
 	block    *block // the answer of several lines that is arriving, or nil
 	farewell error  // the meaning of the latest line if it is the last one, or nil
 
-	messages queue // messages of others; has its own lock
+	messages queue        // messages of others; has its own lock
+	received atomic.Int64 // bytes of whole lines; only the reader adds to it
 
 	mu      sync.Mutex // guards cause and sendErr
 	cause   error      // why the connection ended; the first cause stays

@@ -50,6 +50,7 @@ func (c *Client) read() {
 			c.end(c.explain(err))
 			return
 		}
+		c.received.Add(int64(len(line)))
 		if err := c.take(line); err != nil {
 			c.end(err)
 			return

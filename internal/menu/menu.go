@@ -228,7 +228,7 @@ func (m *menu) passOver(ctx context.Context) (lines int) {
 
 // exchange runs do with a timeout. It prints errors.
 func (m *menu) exchange(ctx context.Context, do func(context.Context) error) (ok bool) {
-	limited, cancel := context.WithTimeout(ctx, m.opts.Timeout)
+	limited, cancel := m.conn.WithTimeout(ctx, m.opts.Timeout)
 	defer cancel()
 	err := do(limited)
 	if err != nil && ctx.Err() == nil { // a user who interrupts the program knows why

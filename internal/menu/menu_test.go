@@ -1,15 +1,19 @@
 package menu_test
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"parley/client"
 	"parley/internal/menu"
 )
 
@@ -98,6 +102,37 @@ func TestCRLF(t *testing.T) {
 	}
 	if p.playing.Wait(); len(p.connections) > 0 {
 		t.Error("it has not connected")
+	}
+}
+
+// TestSlowInbox gets a message every 4 s. The server has emptied the inbox, so a timeout would lose it.
+// But the menu must not wait without limit.
+func TestSlowInbox(t *testing.T) {
+	for count, want := range map[int]string{10: "Messages: 10.", 100: "did not answer"} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			var server sync.WaitGroup
+			defer server.Wait()
+			server.Go(func() {
+				lines := bufio.NewScanner(far)
+				for _, answer := range []string{"modeok", fmt.Sprint("inbox ", count)} {
+					lines.Scan()
+					fmt.Fprintln(far, answer)
+				}
+				for range count {
+					<-time.After(4 * time.Second)
+					fmt.Fprintln(far, "msg eve", strings.Repeat("x", 16000))
+				}
+			})
+			dial := func(_ context.Context, _ string, opts *client.Options) (*client.Client, error) {
+				return client.New(near, opts), nil
+			}
+			screen := &buffer{}
+			err := menu.Run(t.Context(), strings.NewReader("1\n6\n"), screen, menu.Options{Dial: dial})
+			if err != nil || !strings.Contains(screen.String(), want) {
+				t.Errorf("got %v and no %q", err, want)
+			}
+		})
 	}
 }
 

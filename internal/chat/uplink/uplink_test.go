@@ -21,7 +21,7 @@ const greeting = "> help|supported login msg|> login ann|loginok|> users|users a
 
 // run runs an uplink in a bubble, with one script for each connection. A script has steps
 // between bars: "> LINE" expects a line, "close" closes, "slowly" and "just too late" wait, and all
-// others are sent. After its script, a server hangs.
+// others are sent. The steps after "crawl" are sent at 4 KB/s. After its script, a server hangs.
 func run(t *testing.T, scripts []string, test func(*testing.T, *uplink.Uplink)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -43,6 +43,7 @@ func run(t *testing.T, scripts []string, test func(*testing.T, *uplink.Uplink)) 
 func play(t *testing.T, conn net.Conn, script string) {
 	defer conn.Close()
 	lines := bufio.NewScanner(conn)
+	var perByte time.Duration
 	for step := range strings.SplitSeq(script, "|") {
 		switch want, expected := strings.CutPrefix(step, "> "); {
 		case step == "close":
@@ -51,7 +52,10 @@ func play(t *testing.T, conn net.Conn, script string) {
 			<-time.After(3 * uplink.DefaultTimeout)
 		case step == "just too late":
 			<-time.After(uplink.DefaultTimeout + time.Millisecond)
+		case step == "crawl":
+			perByte = time.Second / 4000
 		case !expected:
+			<-time.After(time.Duration(len(step)) * perByte)
 			io.WriteString(conn, step+"\n")
 		case lines.Scan() && lines.Text() != want:
 			t.Errorf("the server got %q, want %q", lines.Text(), want)
@@ -294,19 +298,33 @@ func TestSlowLinkCatchesUp(t *testing.T) {
 	})
 }
 
-// Others choose how long the results are. A disconnect would lose the private messages behind them.
-func TestSlowLinkGetsABlock(t *testing.T) {
-	for line, cmd := range map[string]proto.Command{
-		"search word": {Verb: proto.Search, Text: []byte("word")},
-		"history 5":   {Verb: proto.History, Page: proto.Page{N: 5}},
+// Others choose how much comes before the end of an answer. A disconnect would lose private messages.
+func TestSlowLinkGetsAnAnswer(t *testing.T) {
+	long := strings.Repeat("|@5 2026-11-22T16:49:00.123Z msg eve "+strings.Repeat("x", 16000), 10)
+	for script, cmd := range map[string]proto.Command{
+		"> search word|search 10" + long: {Verb: proto.Search, Text: []byte("word")},
+		"> history 10|history 10" + long: {Verb: proto.History, Page: proto.Page{N: 10}},
+		"> inbox|inbox 10" + long:        {Verb: proto.Inbox},
+		"> users" + long + "|users ann":  {Verb: proto.Users},
 	} {
-		run(t, []string{greeting + "|> " + line + "|slowly|" + cmd.Verb.String() + " 0|privmsg bob psst"}, func(t *testing.T, u *uplink.Uplink) {
+		run(t, []string{greeting + "|crawl|" + script}, func(t *testing.T, u *uplink.Uplink) {
 			u.Send(&uplink.Request{Command: cmd})
 			if err := next[uplink.Answer](t, u).Err; err != nil {
-				t.Errorf("%s: %v", line, err)
+				t.Errorf("%s: %v", cmd.Verb, err)
 			}
 		})
 	}
+}
+
+// PgUp asks for older messages, and no poll runs until their answer.
+func TestSilenceDuringHistory(t *testing.T) {
+	run(t, []string{greeting}, func(t *testing.T, u *uplink.Uplink) {
+		began := time.Now()
+		u.Send(&uplink.Request{Command: proto.Command{Verb: proto.History}})
+		if reach(t, u, uplink.Waiting); time.Since(began) > 2*uplink.DefaultTimeout {
+			t.Errorf("it took %v to notice that the server hangs", time.Since(began))
+		}
+	})
 }
 
 // Without an ID to continue from, a catch-up would deliver the whole history.

@@ -217,11 +217,7 @@ func (v *visit) postpones(r *Request, err error) bool {
 
 // ask sends a command, waits for the answer, and records its effect.
 func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
-	extra := v.extra
-	if v.status.State == Online && (cmd.Verb == proto.Search || cmd.Verb == proto.History) {
-		extra = maxExtra // nothing repeats these, and a disconnect would lose private messages
-	}
-	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout+extra)
+	ctx, cancel := v.conn.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
 	switch name, text := string(cmd.Name), string(cmd.Text); cmd.Verb {
 	case proto.Login:
