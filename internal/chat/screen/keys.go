@@ -3,6 +3,7 @@ package screen
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -26,6 +27,9 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 		return tea.ClearScreen
 	case name == "esc", name == "ctrl+c" && (m.mode != typing || m.Paste != nil):
 		m.escape()
+	case m.hasEsc(key):
+		m.escape()
+		m.tab().input.insert(withoutAlt(key))
 	case name == "ctrl+c" && input.text() != "":
 		m.replaceInput("")
 	case bound >= 0:
@@ -41,6 +45,24 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 		return m.selectWith(name)
 	}
 	return nil
+}
+
+// hasEsc reports whether a key with Alt counts as Esc and that key. tmux joins the two within half a
+// second, and a stalled link does too. The user would publish a paste that they have tried to stop.
+func (m *model) hasEsc(key tea.KeyPressMsg) bool {
+	edits := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight, tea.KeyBackspace}, key.Code)
+	return key.Mod.Contains(tea.ModAlt) && (key.Code == tea.KeyEsc || m.mode == confirming || m.Paste != nil && !edits)
+}
+
+// withoutAlt returns the text that a key would have without Alt, if any.
+func withoutAlt(key tea.KeyPressMsg) string {
+	switch {
+	case !unicode.IsPrint(key.Code), key.Mod.Contains(tea.ModCtrl):
+		return ""
+	case key.Mod.Contains(tea.ModShift):
+		return string(unicode.ToUpper(key.Code))
+	}
+	return string(key.Code)
 }
 
 // escape leaves the innermost thing that the user is in.

@@ -181,6 +181,21 @@ func TestTextDoesNotAnswerAPaste(t *testing.T) {
 	}
 }
 
+// tmux joins Esc and a key that follows within half a second.
+func TestEscWithAnotherKeyStopsAPaste(t *testing.T) {
+	for code, want := range map[rune]string{tea.KeyEsc: "", tea.KeyEnter: "", 'h': "h"} {
+		for _, answer := range []string{"", "<enter>"} {
+			m := online(80, 24)
+			m.Update(tea.PasteMsg{Content: strings.Repeat("secret\n", 9)})
+			m.keys(answer)
+			m.Update(tea.KeyPressMsg{Code: code, Mod: tea.ModAlt})
+			if got := m.tab().input.text(); m.mode != typing || m.Paste != nil || got != want {
+				t.Errorf("%q, Esc and %q: the input is %q in\n%s", answer, code, got, m.text())
+			}
+		}
+	}
+}
+
 func TestSecondPasteJoinsTheFirst(t *testing.T) {
 	for _, second := range []string{"5", "5\n6\n7\n8"} {
 		m := online(80, 24)
