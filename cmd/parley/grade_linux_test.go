@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"parley/internal/conform"
 	"parley/internal/conform/catalog"
 	"parley/internal/conform/zoo"
 )
@@ -183,6 +184,24 @@ func TestMissingInterpreterGivesNoGrade(t *testing.T) {
 	for name, row := range gradesOf(t, class) {
 		if row["points"] != "-" || !strings.Contains(row["remarks"], "cannot be started") {
 			t.Errorf("%s has %s points: %s", name, row["points"], row["remarks"])
+		}
+	}
+}
+
+// The name of the machine may stand for 127.0.1.1, and localhost for ::1.
+func TestClientsReachAnyLocalAddress(t *testing.T) {
+	class := t.TempDir()
+	client := "parley zoo client " + zoo.Correct(conform.Client).Name
+	submission(t, class+"/free", "client", client+" 127.0.1.1:{port}")
+	submission(t, class+"/fixed", "client", client+" 127.0.1.1:1300")
+	submission(t, class+"/told", "client", "test {host} = 127.0.0.1 && "+client+" {host}:{port}")
+	course := filepath.Join(t.TempDir(), "course.toml")
+	if err := os.WriteFile(course, []byte("client.step = 1"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for name, grade := range gradesOf(t, class, "--course", course) {
+		if grade["points"] != "5" {
+			t.Errorf("%s got %v", name, grade)
 		}
 	}
 }

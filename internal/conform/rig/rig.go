@@ -67,7 +67,7 @@ type Rig struct {
 
 // Start starts a program that connects to listener, which the rig then owns.
 func Start(ctx context.Context, programs Programs, listener net.Listener, shown func(string)) (*Rig, error) {
-	r := &Rig{Address: listener.Addr().String(), listener: listener, Screen: Screen{changed: make(chan struct{}, 1)}}
+	r := &Rig{Address: reachable(listener.Addr()), listener: listener, Screen: Screen{changed: make(chan struct{}, 1)}}
 	program, err := programs.Start(ctx, r.Address, func(text string) {
 		shown(text)
 		r.show(text)
@@ -78,6 +78,14 @@ func Start(ctx context.Context, programs Programs, listener net.Listener, shown 
 	}
 	r.Program = program
 	return r, nil
+}
+
+// reachable returns an address of a listener to which a program with only IPv4 can connect too.
+func reachable(listening net.Addr) string {
+	if at, ok := listening.(*net.TCPAddr); ok && at.IP.IsUnspecified() {
+		return net.JoinHostPort("127.0.0.1", strconv.Itoa(at.Port))
+	}
+	return listening.String()
 }
 
 // Close ends the program and closes its listener.
@@ -117,7 +125,7 @@ func (r *Rig) StopListening() { _ = Release(r.listener) }
 
 // ListenAgain opens the listener again.
 func (r *Rig) ListenAgain(ctx context.Context) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", r.Address)
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", r.listener.Addr().String())
 	if err == nil {
 		r.listener = listener
 	}
