@@ -96,6 +96,15 @@ func TestSlipFailsOneCheck(t *testing.T) {
 	}
 }
 
+// Other checks report that a server has no room.
+func TestPrivateMessagesNeedOnlyThreeClients(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "full-after-carol"), Only: []string{"privmsg-only-recipient"}}
+	report := run(t, chat.Checks(), opts)
+	if r := report.Results[len(report.Results)-1]; r.Status != conform.Passed {
+		t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+	}
+}
+
 // The excuse for private messages must not hide the same slip in public ones.
 func TestNumberIsAlwaysMissing(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "always-without-number"), Only: []string{"msg-answered", "msg-count", "privmsg-delivered"}}

@@ -160,15 +160,22 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 	peers := members(t, "alice", "bob", "carol")
 	alice, bob, carol, dave := peers[0], peers[1], peers[2], t.Dial("dave")
 	dave.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) && isMessage(line) }) // notices
-	dave.Send(t.Fence().Command)
-	dave.Line(t.Timeout()) // a server that serves only three clients is no reason to skip
+	nextOfDave := func() string { // a server that serves only three clients is no reason to skip or fail
+		dave.TrySend(t.Fence().Command + "\n")
+		line, _ := dave.Line(t.Timeout())
+		return line
+	}
+	dave.Ignore()
+	nextOfDave()
 	alice.Send(privmsg(bob.Name, t.Text("for bob only")))
 	if _, ok := bob.Line(t.Timeout()); !ok {
 		t.Skip("it requires private messages, but none arrived: see privmsg-delivered")
 	}
 	first := answer(t, alice)
 	hearsNothing(t, carol, "it sends private messages to others than the recipient")
-	hearsNothing(t, dave, "it sends private messages to clients without a login")
+	if got := nextOfDave(); isMessage(got) {
+		t.FailBecause("it sends private messages to clients without a login", conform.ExtraLine, "no message to dave", "dave got %s", conform.Quote(got+"\n"))
+	}
 	const backToSender = "it sends private messages back to their sender"
 	if isMessage(first) {
 		t.FailBecause(backToSender, conform.ExtraLine, "only an answer to alice, the sender", "alice got %s", conform.Quote(first+"\n"))

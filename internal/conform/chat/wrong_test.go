@@ -110,7 +110,8 @@ func (w *wrong) enter(conn net.Conn) *guest {
 		}
 	}
 	w.guests = append(w.guests, g)
-	if w.flaw == "hundred" && len(w.guests) > 100 {
+	isCarol := func(other *guest) bool { return strings.HasPrefix(other.name, "carol") }
+	if w.flaw == "hundred" && len(w.guests) > 100 || w.flaw == "full-after-carol" && slices.ContainsFunc(w.guests, isCarol) {
 		conn.Close()
 	}
 	return g
