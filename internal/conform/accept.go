@@ -53,9 +53,11 @@ func (t *ClientT) accept(within time.Duration) (net.Conn, error) {
 
 // isStarting reports whether the program has neither connected yet nor read what was typed. Its
 // output so far may be that of a build tool.
-func (t *ClientT) isStarting() bool {
+func (t *ClientT) isStarting() bool { return !t.connected && t.hasUnread() }
+
+func (t *ClientT) hasUnread() bool {
 	keys, ok := t.rig.Program.(interface{ HasUnread() bool })
-	return ok && !t.connected && keys.HasUnread()
+	return ok && keys.HasUnread()
 }
 
 // StopListening closes the program's server address, as if the server were not running.

@@ -1,0 +1,38 @@
+package chatclient_test
+
+import (
+	"os/exec"
+	"testing"
+
+	"parley/internal/conform"
+)
+
+// forgetful pauses before its menu, whose prompt is a whole line. Like a new Scanner in Java, it reads
+// all lines that wait, and uses only the first.
+const forgetful = `
+import fcntl, os, select, socket, sys, termios, time
+def ask(question):
+    print(question)
+    select.select([0], [], [])
+    waiting = int.from_bytes(fcntl.ioctl(0, termios.FIONREAD, bytes(4)), sys.byteorder)
+    return b"".join(os.read(0, 1) for _ in range(waiting)).split(b"\n")[0]
+def tell(command):
+    server.sendall(command + b"\n")
+    print(server.recv(100))
+while True:
+    if ask("Choice:") == b"1":
+        server = socket.create_connection(tuple(sys.argv[1:]))
+        tell(b"sync")
+    else:
+        tell(b"login " + ask("Name:"))
+    time.sleep(1.5)
+`
+
+func TestNextLineWaitsUntilTheLastIsRead(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("NOT RUN: the client needs the program python3")
+	}
+	t.Parallel()
+	program := started(t, "python3", "-c", forgetful, "{host}", "{port}")
+	wantPassed(t, run(t, conform.Options{Programs: program, Only: []string{"client-login"}}))
+}
