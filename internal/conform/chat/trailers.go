@@ -73,10 +73,10 @@ func followsRefusal(t *conform.ServerT, p *conform.Peer) bool {
 	return len(following(t, p)) > 0
 }
 
-// startOf returns the first word of a line that is not a name. The rest may repeat the client's text.
+// startOf returns the first word of a line, or nothing for a name. The rest may repeat the client's text.
 func startOf(line string) string {
-	word, _, _ := strings.Cut(shapeOf(line), " ")
-	return word
+	word, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	return shapeOf(word)
 }
 
 // noTrailer fails the check if lines follow the answer which p has just got for a command.

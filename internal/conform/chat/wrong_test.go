@@ -164,6 +164,8 @@ func (w *wrong) serve(g *guest) {
 		}
 		if text, ok := strings.CutPrefix(line, "msg "); ok && w.flaw == "copy-after-msg" {
 			g.out <- "You: " + text
+		} else if ok && w.flaw == "signed-copy-after-msg" {
+			g.out <- g.name + ": " + text
 		}
 		if w.flaw == "accepts-private-twice" && strings.HasPrefix(line, "privmsg") && answer == "msgok 1" {
 			g.out <- answer
