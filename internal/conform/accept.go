@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -19,6 +20,8 @@ func (t *ClientT) Accept(who string) *Peer {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		if t.isStarting() {
 			within = max(within, StartTime)
+		} else if t.isBusy() {
+			within = max(within, 3*t.opts.Timeout) // "Connecting...", and a pause for effect
 		}
 		conn, err = t.accept(within - half)
 	}
@@ -54,6 +57,12 @@ func (t *ClientT) accept(within time.Duration) (net.Conn, error) {
 // isStarting reports whether the program has neither connected yet nor read what was typed. Its
 // output so far may be that of a build tool.
 func (t *ClientT) isStarting() bool { return !t.connected && t.hasUnread() }
+
+// isBusy reports whether the program has not returned to the last line of its first menu.
+func (t *ClientT) isBusy() bool {
+	lines := strings.TrimRight(t.firstMenu, "\n")
+	return !strings.HasSuffix(t.Screen()[t.typedAt:], t.firstMenu[strings.LastIndexByte(lines, '\n')+1:])
+}
 
 func (t *ClientT) hasUnread() bool {
 	keys, ok := t.rig.Program.(interface{ HasUnread() bool })

@@ -17,7 +17,8 @@ import (
 )
 
 // runCareful is a client that sends private messages only to names in the list of users. Its name can
-// make it connect before it shows anything, pause then, or ask a question after a refused login.
+// make it connect before it shows anything, pause before or after it connects, or ask a question
+// after a refused login.
 func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -34,6 +35,10 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 	}
 	connect := func() {
 		if conn == nil {
+			if name == "careful-slow" {
+				fmt.Fprint(screen, "Connecting...")
+				<-time.After(conform.DefaultTimeout * 3 / 2)
+			}
 			conn, err = net.Dial("tcp", address)
 			answers = bufio.NewReader(conn)
 			if name == "careful-early-slow" {
@@ -70,6 +75,7 @@ func TestCarefulClients(t *testing.T) {
 	}
 	for name, only := range map[string][]string{
 		"careful":            {"client-private", "client-private-refused"},
+		"careful-slow":       {"client-connect"},
 		"careful-early":      {"client-login"},
 		"careful-early-slow": {"client-sync"},
 		"careful-asking":     {"client-login-refused"},
