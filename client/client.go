@@ -54,7 +54,7 @@ type Client struct {
 	farewell error  // the meaning of the latest line if it is the last one, or nil
 
 	messages queue        // messages of others; has its own lock
-	received atomic.Int64 // bytes of whole lines; only the reader adds to it
+	received atomic.Int64 // bytes from the server; only the reader adds to it
 
 	mu      sync.Mutex // guards cause and sendErr
 	cause   error      // why the connection ended; the first cause stays

@@ -43,27 +43,18 @@ var want = [proto.NumVerbs]struct{ yes, no proto.Kind }{
 // goroutine and waits only for the server.
 func (c *Client) read() {
 	defer close(c.done)
-	lines := proto.NewReader(c.source(), c.opts.MaxLine)
+	lines := proto.NewReader(tap{c}, c.opts.MaxLine)
 	for {
 		line, err := lines.ReadLine()
 		if err != nil {
 			c.end(c.explain(err))
 			return
 		}
-		c.received.Add(int64(len(line)))
 		if err := c.take(line); err != nil {
 			c.end(err)
 			return
 		}
 	}
-}
-
-// source returns the connection, with a tap if there is a Trace.
-func (c *Client) source() io.Reader {
-	if c.opts.Trace == nil {
-		return c.conn
-	}
-	return tap{c.conn, c.opts.Trace}
 }
 
 // take handles one line. An error ends the connection.
@@ -205,14 +196,14 @@ func (c *Client) bound(r *request) string {
 	return fmt.Sprintf("an answer to %s of at most %d bytes", r.verb, c.opts.MaxBytes)
 }
 
-// tap passes the server's bytes to Trace as they are read.
-type tap struct {
-	src   io.Reader
-	trace func(Segment)
-}
+// tap counts the server's bytes as they are read, and passes them to Trace.
+type tap struct{ c *Client }
 
 func (t tap) Read(p []byte) (int, error) {
-	n, err := t.src.Read(p)
-	t.trace(Segment{From: proto.Server, At: time.Now(), Bytes: p[:n], Err: err})
+	n, err := t.c.conn.Read(p)
+	t.c.received.Add(int64(n))
+	if trace := t.c.opts.Trace; trace != nil {
+		trace(Segment{From: proto.Server, At: time.Now(), Bytes: p[:n], Err: err})
+	}
 	return n, err
 }

@@ -7,15 +7,15 @@ import (
 )
 
 const (
-	// busyBytes within one timeout show that a slow link may be delaying the answer.
-	busyBytes = 8 << 10
+	// More than busyRate bytes a second show that a slow link may be delaying the answer.
+	busyRate = 800
 	// maxDelay is enough for a block of 1 MiB at 9 KiB/s.
 	maxDelay = 2 * time.Minute
 )
 
 // WithTimeout is [context.WithTimeout] for a call over a link that may be slow. Other users
-// decide how many bytes come before the end of an answer. So the timeout begins again if 8 KiB have
-// arrived during it, but it adds at most 2 minutes. Call cancel when the call has returned.
+// decide how many bytes come before the end of an answer. So the timeout begins again if more than
+// 800 bytes a second have arrived during it. That adds at most 2 minutes. Call cancel afterwards.
 func (c *Client) WithTimeout(ctx context.Context, timeout time.Duration) (_ context.Context, cancel context.CancelFunc) {
 	ctx, stop := context.WithTimeout(ctx, timeout+maxDelay)
 	ctx, expire := context.WithCancelCause(ctx)
@@ -25,7 +25,7 @@ func (c *Client) WithTimeout(ctx context.Context, timeout time.Duration) (_ cont
 			case <-ctx.Done():
 			case <-time.After(timeout):
 				now := c.received.Load()
-				if now-before < busyBytes {
+				if float64(now-before) <= busyRate*timeout.Seconds() {
 					expire(context.DeadlineExceeded)
 				}
 				before = now

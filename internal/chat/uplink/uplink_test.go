@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -55,8 +56,10 @@ func play(t *testing.T, conn net.Conn, script string) {
 		case step == "crawl":
 			perByte = time.Second / 4000
 		case !expected:
-			<-time.After(time.Duration(len(step)) * perByte)
-			io.WriteString(conn, step+"\n")
+			for piece := range slices.Chunk([]byte(step+"\n"), 4000) {
+				<-time.After(time.Duration(len(piece)) * perByte)
+				conn.Write(piece)
+			}
 		case lines.Scan() && lines.Text() != want:
 			t.Errorf("the server got %q, want %q", lines.Text(), want)
 		}
@@ -286,6 +289,19 @@ func TestLostInboxIsAGap(t *testing.T) {
 	}
 }
 
+// send makes only one attempt, and so does listen at its start.
+func TestFloodDelaysTheCatchUp(t *testing.T) {
+	flood := strings.Repeat("|msg eve "+strings.Repeat("x", 16000), 4)
+	script := "> help|supported stamp history|> history 1|history 0|crawl|> stamp" + flood +
+		"|modeok|> history since 0|history 0|> login ann|loginok|> users|users ann"
+	run(t, []string{script}, func(t *testing.T, u *uplink.Uplink) {
+		reach(t, u, uplink.Connecting)
+		if status := next[uplink.Status](t, u); status.State != uplink.Online {
+			t.Error(status.Err)
+		}
+	})
+}
+
 func TestSlowLinkCatchesUp(t *testing.T) {
 	const script = "> help|supported stamp history|> history 1|history 0|> stamp|modeok|" +
 		"> history since 0|slowly|history 0|> login ann|loginok|> users|users ann"
@@ -314,6 +330,17 @@ func TestSlowLinkGetsAnAnswer(t *testing.T) {
 			}
 		})
 	}
+}
+
+// One line can take longer than the timeout.
+func TestSlowLinkGetsALongLine(t *testing.T) {
+	line := "@5 2026-11-22T16:49:00.123Z msg eve " + strings.Repeat("x", 60000)
+	run(t, []string{greeting + "|crawl|> search word|search 1|" + line}, func(t *testing.T, u *uplink.Uplink) {
+		u.Send(&uplink.Request{Command: proto.Command{Verb: proto.Search, Text: []byte("word")}})
+		if err := next[uplink.Answer](t, u).Err; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // PgUp asks for older messages, and no poll runs until their answer.

@@ -119,7 +119,7 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 			v.emit(Backlog(newest.Messages))
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, v.opts.Timeout+v.extra)
+	ctx, cancel := v.conn.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
 	gap, err = v.conn.CatchUp(ctx, v.last, v.deliver)
 	return gap || first, err
