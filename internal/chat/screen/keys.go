@@ -50,7 +50,8 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 // hasEsc reports whether a key with Alt counts as Esc and that key. tmux joins the two within half a
 // second, and a stalled link does too. The user would publish a paste that they have tried to stop.
 func (m *model) hasEsc(key tea.KeyPressMsg) bool {
-	edits := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight, tea.KeyBackspace}, key.Code)
+	moves := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight}, key.Code) && m.tab().input.text() != ""
+	edits := moves || key.Code == tea.KeyBackspace // also if it is held for too long
 	return key.Mod.Contains(tea.ModAlt) && (key.Code == tea.KeyEsc || m.mode == confirming || m.Paste != nil && !edits)
 }
 

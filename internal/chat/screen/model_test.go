@@ -183,7 +183,7 @@ func TestTextDoesNotAnswerAPaste(t *testing.T) {
 
 // tmux joins Esc and a key that follows within half a second.
 func TestEscWithAnotherKeyStopsAPaste(t *testing.T) {
-	for code, want := range map[rune]string{tea.KeyEsc: "", tea.KeyEnter: "", 'h': "h"} {
+	for code, want := range map[rune]string{tea.KeyEsc: "", tea.KeyEnter: "", 'h': "h", 'b': "b"} {
 		for _, answer := range []string{"", "<enter>"} {
 			m := online(80, 24)
 			m.Update(tea.PasteMsg{Content: strings.Repeat("secret\n", 9)})
