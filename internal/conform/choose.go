@@ -71,7 +71,7 @@ const (
 func (t *ClientT) awaitMenu() {
 	t.awaitStart()
 	t.Await(reaction, t.rig.Reacted)
-	t.awaitRead(t.Await)
+	t.awaitRead()
 	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
 		asks := func() bool { return isUnfinished(t.Screen()) }
 		if t.awaitPrompt(pause, asks); !asks() {
@@ -119,18 +119,20 @@ func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(te
 // no query, because that may be the command which the check wants to judge.
 func (t *ClientT) awaitQuestion() {
 	t.await(reaction, t.rig.Reacted)
-	t.awaitRead(t.await)
+	t.awaitRead()
 	t.awaitQuiet(pause)
 }
 
 // awaitRead waits until a program that pauses has read the last line. A new Scanner in Java would
-// take the next line too, and drop it.
-func (t *ClientT) awaitRead(await func(time.Duration, func() bool) bool) {
-	for end := t.Clock() + t.Timeout(); t.hasUnread() && t.Clock() < end; {
-		if await(pause, t.rig.HasEnded) {
+// take the next line too, and drop it. A query that comes before the line is read is not its result,
+// and the program may wait for the answer. A program that hangs gets this time only once.
+func (t *ClientT) awaitRead() {
+	for end := t.Clock() + t.Timeout(); !t.deaf && t.hasUnread(); t.deaf = t.Clock() > end {
+		if t.serve(); t.await(pause, t.rig.HasEnded) {
 			return
 		}
 	}
+	t.deaf = t.deaf && t.hasUnread()
 }
 
 // reply answers a question that the program asks only sometimes.

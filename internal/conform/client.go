@@ -24,6 +24,8 @@ type ClientT struct {
 	connected bool   // the program has connected since its last start
 	firstMenu string // its screen before the first key
 	typedAt   int    // the length of its screen at the last key
+	// deaf says that it has left a line unread for the whole timeout.
+	deaf bool
 	// promptless says that its prompt has failed to come. To wait before each choice would take minutes.
 	promptless bool
 	// prefixed says that its prompt has failed to begin a line. It may have grown, as from "> " to "chat> ".

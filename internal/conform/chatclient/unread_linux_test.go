@@ -7,8 +7,8 @@ import (
 	"parley/internal/conform"
 )
 
-// forgetful pauses before its menu, whose prompt is a whole line. Like a new Scanner in Java, it reads
-// all lines that wait, and uses only the first.
+// forgetful pauses and sends a query before its menu, whose prompt is a whole line. Like a new Scanner
+// in Java, it reads all lines that wait, and uses only the first.
 const forgetful = `
 import fcntl, os, select, socket, sys, termios, time
 def ask(question):
@@ -26,6 +26,7 @@ while True:
     else:
         tell(b"login " + ask("Name:"))
     time.sleep(1.5)
+    tell(b"help")
 `
 
 func TestNextLineWaitsUntilTheLastIsRead(t *testing.T) {
