@@ -251,6 +251,7 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"deaf-at-letters", "text-letters", conform.DialectCourse, "; it no longer answers alice"},
 		{"begins", "command-only-begins-right", conform.DialectCourse, `it checks only how "msgs" begins`},
 		{"short-names", "login", conform.DialectCourse, "it refuses a name of 13 letters and digits"},
+		{"refusal-to-strangers", "privmsg-only-recipient", conform.DialectCourse, ""},
 		{"private-to-strangers", "privmsg-only-recipient", conform.DialectCourse, "to clients without a login"},
 		{"counts-one", "msg-count", conform.DialectCourse, "it was `msgok 1`"},
 		{"delivers-refused", "spam-refused-not-delivered", conform.DialectCourse, "still delivers the message"},

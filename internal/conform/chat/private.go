@@ -165,7 +165,6 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 		line, _ := dave.Line(t.Timeout())
 		return line
 	}
-	dave.Ignore()
 	nextOfDave()
 	alice.Send(privmsg(bob.Name, t.Text("for bob only")))
 	if _, ok := bob.Line(t.Timeout()); !ok {
@@ -175,6 +174,8 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 	hearsNothing(t, carol, "it sends private messages to others than the recipient")
 	if got := nextOfDave(); isMessage(got) {
 		t.FailBecause("it sends private messages to clients without a login", conform.ExtraLine, "no message to dave", "dave got %s", conform.Quote(got+"\n"))
+	} else if got == "" {
+		dave.Ignore()
 	}
 	const backToSender = "it sends private messages back to their sender"
 	if isMessage(first) {

@@ -451,6 +451,9 @@ func (w *wrong) whisper(g *guest, argument string) string {
 		return "msgerr incorrect recipient"
 	}
 	for _, other := range w.guests {
+		if w.flaw == "refusal-to-strangers" && !other.authorized {
+			other.out <- "msgerr unauthorized"
+		}
 		if other == to || w.flaw == "private-to-strangers" && !other.authorized {
 			w.deliver(other, "privmsg "+g.name+" "+text)
 		}
