@@ -48,6 +48,9 @@ func (t *ClientT) Accept(who string) *Peer {
 	return p
 }
 
+// HasConnected reports whether a connection waits for [ClientT.Accept].
+func (t *ClientT) HasConnected() bool { return t.rig.HasConnected(t.ctx) }
+
 func (t *ClientT) accept(within time.Duration) (net.Conn, error) {
 	ctx, cancel := t.within(within)
 	defer cancel()

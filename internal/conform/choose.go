@@ -95,7 +95,7 @@ func (t *ClientT) awaitMenu() {
 // menu may come only after our first answer.
 func (t *ClientT) awaitStart() {
 	for range StartTime / reaction {
-		if t.Await(reaction, func() bool { return t.Screen() != "" }) || t.rig.HasConnected(t.ctx) {
+		if t.Await(reaction, func() bool { return t.Screen() != "" }) || t.HasConnected() {
 			return
 		}
 		t.failIfEnded("to show its menu", 0)

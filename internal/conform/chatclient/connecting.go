@@ -42,7 +42,17 @@ func connecting() []*conform.Check {
 	}
 }
 
-func connect(t *conform.ClientT) { begin(t) }
+// twice is what client-connect learns about a program that connects at its start, and again for its user.
+const twice = "twice"
+
+func connect(t *conform.ClientT) {
+	t.StartProgram()
+	var early bool
+	t.ChooseWhile(func() { early = !t.ByHand() && t.HasConnected() }, "connect")
+	if p := arrival(t, us); early && t.Manages(func() { switchMode(t, p); arrival(t, us+" again") }) {
+		t.Learn(twice)
+	}
+}
 
 // nobodyListens compares the screen after a failed connection with that after a
 // successful one. The program may use any words, but must report the error.

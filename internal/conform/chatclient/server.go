@@ -53,10 +53,19 @@ func begin(t *conform.ClientT) *conform.Peer {
 	return accept(t, us)
 }
 
-// accept makes the program connect. Only a few checks cover unnecessary lines. The others
-// skip empty lines and everything at the end.
+// accept makes the program connect. It passes over a connection that the program will replace.
 func accept(t *conform.ClientT, who string) *conform.Peer {
-	t.Choose("connect")
+	t.ChooseWhile(func() {
+		if t.Learned(connectID) == twice && t.HasConnected() {
+			switchMode(t, arrival(t, who+" at first"))
+		}
+	}, "connect")
+	return arrival(t, who)
+}
+
+// arrival waits for a connection. Only a few checks cover unnecessary lines. The others
+// skip empty lines and everything at the end.
+func arrival(t *conform.ClientT, who string) *conform.Peer {
 	p := t.Accept(who)
 	p.PassOver(isBlank)
 	p.Answer(func(line string) (string, bool) { return unexpected(t, strings.TrimSpace(line)) })
