@@ -17,8 +17,7 @@ import (
 )
 
 // runCareful is a client that sends private messages only to names in the list of users. Its name can
-// make it connect before it shows anything, pause before or after it connects, connect twice, or
-// ask a question after a refused login.
+// make it connect early, slowly or twice, or ask a question after a refused login.
 func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -34,6 +33,11 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		return answer
 	}
 	connect := func() {
+		if conn != nil && name == "careful-early-probing" {
+			if probe, err := net.Dial("tcp", address); err == nil {
+				probe.Close()
+			}
+		}
 		if conn == nil || name == "careful-early-twice" {
 			if name == "careful-slow" {
 				fmt.Fprint(screen, "Connecting...")
@@ -78,13 +82,14 @@ func TestCarefulClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, only := range map[string][]string{
-		"careful":             {"client-private", "client-private-refused"},
-		"careful-slow":        {"client-connect"},
-		"careful-early":       {"client-login"},
-		"careful-early-twice": {"client-login"},
-		"careful-probing":     {"client-login"},
-		"careful-early-slow":  {"client-sync"},
-		"careful-asking":      {"client-login-refused"},
+		"careful":               {"client-private", "client-private-refused"},
+		"careful-slow":          {"client-connect"},
+		"careful-early":         {"client-login"},
+		"careful-early-twice":   {"client-login"},
+		"careful-early-probing": {"client-login"},
+		"careful-probing":       {"client-login"},
+		"careful-early-slow":    {"client-sync"},
+		"careful-asking":        {"client-login-refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

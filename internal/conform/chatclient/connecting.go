@@ -49,9 +49,42 @@ func connect(t *conform.ClientT) {
 	t.StartProgram()
 	var early bool
 	t.ChooseWhile(func() { early = !t.ByHand() && t.HasConnected() }, "connect")
-	if p := arrival(t, us); early && t.Manages(func() { switchMode(t, p); arrival(t, us+" again") }) {
-		t.Learn(twice)
+	if p := arrival(t, us); early {
+		t.Manages(func() {
+			if replaces(t, p) {
+				t.Learn(twice)
+			}
+		})
 	}
+}
+
+// replaces reports whether the program connects again for its user, and uses that connection. A
+// much later one has another reason, such as a timeout.
+func replaces(t *conform.ClientT, first *conform.Peer) bool {
+	end := t.Clock() + t.Timeout()
+	for !t.HasConnected() {
+		if t.Clock() > end {
+			return false
+		}
+		agrees(t, first)
+	}
+	second := arrival(t, us+" again")
+	agrees(t, first)
+	agrees(t, second)
+	if second.IsEnded() || first.IsEnded() || !t.Offers("disconnect") {
+		return !second.IsEnded()
+	}
+	t.Choose("disconnect")
+	agrees(t, first)
+	return second.IsEnded() || !first.IsEnded()
+}
+
+// agrees answers what comes in a moment.
+func agrees(t *conform.ClientT, p *conform.Peer) {
+	if readSync(p, conform.Silence) {
+		p.TrySend("modeok\n")
+	}
+	t.Let(conform.Silence)
 }
 
 // nobodyListens compares the screen after a failed connection with that after a
