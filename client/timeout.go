@@ -16,6 +16,9 @@ const (
 // WithTimeout is [context.WithTimeout] for a call over a link that may be slow. Other users
 // decide how many bytes come before the end of an answer. So the timeout begins again if more than
 // 800 bytes a second have arrived during it. That adds at most 2 minutes. Call cancel afterwards.
+//
+// Deadline reports the latest possible end. At an earlier timeout, a context that derives from
+// this one reports [context.Canceled]; its [context.Cause] is [context.DeadlineExceeded].
 func (c *Client) WithTimeout(ctx context.Context, timeout time.Duration) (_ context.Context, cancel context.CancelFunc) {
 	ctx, stop := context.WithTimeout(ctx, timeout+maxDelay)
 	ctx, expire := context.WithCancelCause(ctx)

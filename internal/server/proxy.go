@@ -152,8 +152,8 @@ func (s *Server) ignoreBodies(nc net.Conn, state http.ConnState) {
 // shares, TCP often waits longer than the chat's write timeout until it repeats a segment.
 const downloadPause = time.Minute
 
-// limitDownloads counts a download through a proxy as a connection of its client. Other answers fit
-// into the kernel's buffer, so a slow client cannot prolong them.
+// limitDownloads gives each download its own write timeout. One through a proxy counts as a connection
+// of its client. Other answers fit into the kernel's buffer, so a slow client cannot prolong them.
 func (svc *service) limitDownloads(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		v := r.Context().Value(visitorKey{}).(*visitor)

@@ -160,7 +160,8 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 	peers := members(t, "alice", "bob", "carol")
 	alice, bob, carol, dave := peers[0], peers[1], peers[2], t.Dial("dave")
 	dave.PassOver(func(line string) bool { return !strings.Contains(line, t.Text("")) && isMessage(line) }) // notices
-	nextOfDave := func() string {                                                                           // a server that serves only three clients is no reason to skip or fail
+	// A server that serves only three clients is no reason to skip or fail.
+	nextOfDave := func() string {
 		dave.TrySend(t.Fence().Command + "\n")
 		line, _ := dave.Line(t.Timeout())
 		return line
