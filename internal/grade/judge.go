@@ -142,37 +142,18 @@ func (j *Job) check(ctx context.Context, box *box, check Checker) Outcome {
 	return Outcome{}
 }
 
-// isBlocked reports whether connections of an earlier job may keep a server from listening. Most
-// servers do not mind, so only those that fail wait. Each sandbox has its own ports.
+// isBlocked reports whether connections of an earlier job, at any address, may keep a server from
+// listening. Most servers do not mind, so only those that fail wait. Each sandbox has its own ports.
 func (j *Job) isBlocked(ctx context.Context) bool {
-	return isServer(j.Part) && drive.NeedsReuse(ctx, netip.AddrPortFrom(j.checkerHost(), uint16(j.Port)))
-}
-
-// checkerHost returns where the checker waits for a client. A client may connect to its machine's
-// name, or take localhost for ::1. So in a sandbox or a container, that is at all addresses.
-func (j *Job) checkerHost() netip.Addr {
-	if j.Sandbox || j.SeparateUser {
-		return netip.IPv4Unspecified() // Go listens for IPv6 too
-	}
-	return loopback
-}
-
-var loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
-
-// address returns the address of a server, or that of the checker for a client.
-func (j *Job) address() netip.AddrPort {
-	switch {
-	case isServer(j.Part):
-		return netip.AddrPortFrom(loopback, uint16(j.Port))
-	case strings.Contains(j.Program.Run, "{port}"):
-		return netip.AddrPortFrom(j.checkerHost(), 0)
-	}
-	return netip.AddrPortFrom(j.checkerHost(), uint16(j.Port))
+	return isServer(j.Part) && drive.NeedsReuse(ctx, netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(j.Port)))
 }
 
 // arguments returns the command line that checks the program.
 func (j *Job) arguments(box *box) ([]string, error) {
-	args := []string{"check", string(j.Part), j.address().String()}
+	args := []string{"check", string(j.Part)}
+	if isServer(j.Part) || !strings.Contains(j.Program.Run, "{port}") {
+		args = append(args, "127.0.0.1:"+strconv.Itoa(j.Port))
+	}
 	args = append(args, "--json", filepath.Join(j.Work, reportFile), "--html", filepath.Join(j.Work, pageFile), "--limit", j.Limits.Time.String())
 	if j.Step != 0 {
 		args = append(args, "--step", strconv.Itoa(j.Step))

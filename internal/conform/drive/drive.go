@@ -105,7 +105,7 @@ func fillIn(command []string, address *strings.Replacer) []string {
 }
 
 func listen(ctx context.Context, address string) (net.Listener, error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	l, err := rig.Listen(ctx, address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, &inUseError{address, holder(address)}
 	}

@@ -2,6 +2,7 @@ package rig_test
 
 import (
 	"net"
+	"os"
 	"testing"
 
 	"parley/internal/conform/rig"
@@ -13,7 +14,7 @@ func TestReleasedAddressRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inherited, err := l.(*net.TCPListener).File()
+	inherited, err := l.(interface{ File() (*os.File, error) }).File()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,9 +4,7 @@ package rig
 
 import (
 	"context"
-	"math/rand/v2"
 	"net"
-	"strconv"
 	"sync"
 	"time"
 )
@@ -80,14 +78,6 @@ func Start(ctx context.Context, programs Programs, listener net.Listener, shown 
 	return r, nil
 }
 
-// reachable returns an address of a listener to which a program with only IPv4 can connect too.
-func reachable(listening net.Addr) string {
-	if at, ok := listening.(*net.TCPAddr); ok && at.IP.IsUnspecified() {
-		return net.JoinHostPort("127.0.0.1", strconv.Itoa(at.Port))
-	}
-	return listening.String()
-}
-
 // Close ends the program and closes its listener.
 func (r *Rig) Close() {
 	r.Stop()
@@ -97,35 +87,12 @@ func (r *Rig) Close() {
 	}
 }
 
-// The ports above those of services and below those that systems assign.
-const (
-	firstFixed = 20_000
-	lastFixed  = 29_999
-)
-
-// ListenFixed listens on the host of address, on a port that systems do not assign. No
-// other program gets this port while it is closed for a moment.
-func ListenFixed(ctx context.Context, address net.Addr) (listener net.Listener, err error) {
-	host, _, err := net.SplitHostPort(address.String())
-	if err != nil {
-		return nil, err
-	}
-	for range 50 { // a port may be in use
-		port := firstFixed + rand.IntN(lastFixed-firstFixed+1)
-		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-		if err == nil {
-			break
-		}
-	}
-	return listener, err
-}
-
 // StopListening closes the listener, as if the server were not running.
 func (r *Rig) StopListening() { _ = Release(r.listener) }
 
 // ListenAgain opens the listener again.
 func (r *Rig) ListenAgain(ctx context.Context) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", r.listener.Addr().String())
+	listener, err := Listen(ctx, r.listener.Addr().String())
 	if err == nil {
 		r.listener = listener
 	}
@@ -144,7 +111,7 @@ func (r *Rig) Accept(ctx context.Context) (net.Conn, error) {
 		r.early = nil
 		return conn, nil
 	}
-	if l, ok := r.listener.(*net.TCPListener); ok {
+	if l, ok := r.listener.(interface{ SetDeadline(time.Time) error }); ok {
 		_ = l.SetDeadline(time.Time{})
 		accepted := make(chan struct{})
 		var watch sync.WaitGroup
