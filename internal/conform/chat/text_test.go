@@ -99,3 +99,10 @@ func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestPrivateTextKeepsCapitals(t *testing.T) {
+	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return cutConn{conn, strings.ToLower} })
+	if r := runAlone(t, "privmsg-whole-text", opts); r.Status != conform.Failed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}

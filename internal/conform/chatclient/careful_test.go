@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +16,7 @@ import (
 )
 
 // runCareful is a client that sends private messages only to names in the list of users. Its name can
-// make it connect early, slowly or twice, or ask a question after a refused login.
+// make it connect early, slowly or twice, ask a question after a refused login, or drop capitals.
 func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -25,6 +24,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 	read := func(question string) string {
 		fmt.Fprint(screen, question)
 		keys.Scan()
+		if name == "careful-lowers-"+question {
+			return strings.ToLower(keys.Text())
+		}
 		return keys.Text()
 	}
 	ask := func(command string) string {
@@ -68,7 +70,7 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 				read("Try again? (y/n)\n")
 			}
 		case "5":
-			if to, text := read("To: "), read("Text: "); slices.Contains(strings.Fields(ask("users")), to) {
+			if to, text := read("To: "), read("Text: "); strings.Contains(strings.ToLower(ask("users")), strings.ToLower(to)) {
 				fmt.Fprint(screen, ask("privmsg "+to+" "+text))
 			}
 		}
@@ -99,5 +101,18 @@ func TestCarefulClients(t *testing.T) {
 			}
 			wantPassed(t, run(t, conform.Options{Programs: programs, Only: only}))
 		})
+	}
+}
+
+func TestPrivateMessageKeepsCapitals(t *testing.T) {
+	for _, question := range []string{"To: ", "Text: "} {
+		programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], "careful-lowers-" + question, "{host}:{port}"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		results := run(t, conform.Options{Programs: programs, Only: []string{"client-private"}}).Results
+		if r := results[len(results)-1]; r.Status != conform.Failed || !strings.Contains(r.Cause, "capitals") {
+			t.Errorf("%s: %s has %s: %s", question, r.Check.ID, r.Status, r.Cause)
+		}
 	}
 }

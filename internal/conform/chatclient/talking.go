@@ -41,6 +41,8 @@ func public(t *conform.ClientT) {
 func whyOther(got, before, text string) string {
 	sent, ok := strings.CutPrefix(strings.TrimSpace(got), before)
 	switch {
+	case strings.EqualFold(strings.TrimSpace(got), before+text):
+		return "it changes capitals or small letters"
 	case !ok:
 		return ""
 	case strings.Join(strings.Fields(text), " ") == sent:
