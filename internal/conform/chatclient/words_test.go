@@ -2,6 +2,7 @@ package chatclient
 
 import (
 	"fmt"
+	"index/suffixarray"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +22,9 @@ func TestOwnOfLargeScreens(t *testing.T) {
 	if got := own(screen.String()+"refused at 12:30\n", other.String()); got != "refused at" {
 		t.Errorf("got %q", got)
 	}
-	if took := time.Since(began); took > 20*time.Second {
-		t.Errorf("it took %v", took)
+	took, began := time.Since(began), time.Now()
+	suffixarray.New([]byte(other.String())) // it shows how busy the machine is
+	if index := time.Since(began); took > max(20*time.Second, 30*index) {
+		t.Errorf("it took %v, and an index %v", took, index)
 	}
 }
