@@ -77,6 +77,24 @@ func TestQuickEnter(t *testing.T) {
 	}
 }
 
+// TestTypingAfterClose closes another conversation. The next sentence must stay in the open one.
+func TestTypingAfterClose(t *testing.T) {
+	s := serve(t)
+	tb := s.open(1280, 800)
+	tb.logIn("alice")
+	for _, name := range []string{"bob", "eve"} {
+		s.user(name).send("privmsg alice hello")
+		tb.wait(`document.querySelector("#conversations-list").textContent.includes(` + quote(name) + `)`)
+	}
+	tb.click("#conversations li:nth-child(2) .row")
+	tb.click("#conversations li:nth-child(3) .close")
+	tb.do(chromedp.KeyEvent("the secret"))
+	tb.wait(draft + `.endsWith("secret")`)
+	if got := get[string](tb, `document.querySelector("#title").textContent`); got != "bob" {
+		t.Errorf("the text is in the conversation %q", got)
+	}
+}
+
 // enter presses Enter in one event, so that the page can cancel it.
 func enter(held bool) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {

@@ -58,7 +58,8 @@ export class ConversationsView {
       if (name) {
         const close = button("close", "×", () => {
           chat.close(name);
-          box.querySelector("button")?.focus();
+          // A space would open any other row, and a user who types on would write there.
+          /** @type {HTMLElement | null} */ (box.querySelector("[aria-current]"))?.focus();
         });
         close.ariaLabel = `Close the conversation with ${name}`;
         item.append(close);
