@@ -82,7 +82,7 @@ func (m *model) keys(keys string) (cmd tea.Cmd) {
 }
 
 func (m *model) text() string {
-	return regexp.MustCompile(` +\n`).ReplaceAllString(withoutAutowrap.Replace(ansi.Strip(m.View().Content))+"\n", "\n")
+	return regexp.MustCompile(` +\n`).ReplaceAllString(corrections.Replace(ansi.Strip(m.View().Content))+"\n", "\n")
 }
 
 func (m *model) shows(t *testing.T, pattern string) {

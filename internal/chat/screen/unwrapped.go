@@ -21,15 +21,19 @@ type file interface {
 
 // bubbletea leaves the alternate screen at the end, for a suspension and after a panic. Its
 // renderer turns autowrap on after some rows. It never splits a sequence between two writes.
-var withoutAutowrap = strings.NewReplacer(
+//
+// It also turns on two modes of the keyboard, and has no option against that. In them, the terminal
+// no longer translates Ctrl+C and similar keys for a Cyrillic layout or for Caps Lock.
+var corrections = strings.NewReplacer(
 	ansi.SetModeAltScreenSaveCursor, ansi.SetModeAltScreenSaveCursor+ansi.ResetModeAutoWrap,
 	ansi.ResetModeAltScreenSaveCursor, ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap,
 	ansi.SetModeAutoWrap, "",
+	ansi.SetModifyOtherKeys2, "", ansi.PushKittyKeyboard(1), "", ansi.PopKittyKeyboard(1), "",
 	anchors[ansi.WcWidth], "", anchors[ansi.GraphemeWidth], "",
 )
 
 func (u unwrapped) Write(b []byte) (int, error) {
-	if _, err := io.WriteString(u.file, withoutAutowrap.Replace(string(b))); err != nil {
+	if _, err := io.WriteString(u.file, corrections.Replace(string(b))); err != nil {
 		return 0, err
 	}
 	return len(b), nil

@@ -50,3 +50,16 @@ func isAnchored(t *testing.T, unknown string) {
 		t.Errorf("the output has an anchor, or replaces the shell's saved cursor: %q", frame)
 	}
 }
+
+// With these modes, Ctrl+C has another name in a Cyrillic layout or with Caps Lock.
+func TestKeyboardKeepsItsControlCodes(t *testing.T) {
+	var out bytes.Buffer
+	program := tea.NewProgram(still{online(60, 12).View()}, tea.WithInput(new(bytes.Buffer)),
+		tea.WithOutput(unwrapped{recorded{out: &out}}), tea.WithWindowSize(60, 12), tea.WithoutSignalHandler())
+	if _, err := program.Run(); err != nil {
+		t.Fatal(err)
+	}
+	if mode := regexp.MustCompile(`\x1b\[([<=>][\d;]*u|>4;\dm)`).FindString(out.String()); mode != "" {
+		t.Errorf("%q changes the keyboard's mode", mode)
+	}
+}
