@@ -272,6 +272,17 @@ func TestCopy(t *testing.T) {
 	}
 }
 
+func TestCommandEndsSelection(t *testing.T) {
+	for _, keys := range []string{"^y", "<f2><enter>"} {
+		m := online(80, 24)
+		m.hear("msg", "bob", "hello")
+		const line = "/msg bob quick, the code"
+		if m.keys(keys + line); m.tab().input.text() != line {
+			t.Errorf("%s: the input is %q", keys, m.tab().input.text())
+		}
+	}
+}
+
 var styling = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // intact checks that a frame fills the screen except its last column, with only

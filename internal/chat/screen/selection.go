@@ -47,6 +47,9 @@ func (m *model) selectWith(key string) tea.Cmd {
 		return m.copy()
 	case key == "q":
 		m.resume()
+	case key == "/": // or a q in "/msg bob ..." would end the selection, and the rest go to everyone
+		m.resume()
+		m.tab().input.insert(key)
 	}
 	return nil
 }
