@@ -20,8 +20,8 @@ func (t *ClientT) Accept(who string) *Peer {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		if t.isStarting() {
 			within = max(within, StartTime)
-		} else if t.isBusy() {
-			within = max(within, 3*t.opts.Timeout) // "Connecting...", and a pause for effect
+		} else {
+			within = max(within, t.ConnectTime())
 		}
 		conn, err = t.accept(within - half)
 	}
@@ -74,10 +74,14 @@ func (t *ClientT) accept(within time.Duration) (net.Conn, error) {
 // output so far may be that of a build tool.
 func (t *ClientT) isStarting() bool { return !t.connected && t.hasUnread() }
 
-// isBusy reports whether the program has not returned to the last line of its first menu.
-func (t *ClientT) isBusy() bool {
+// ConnectTime returns how long the program may take to connect for its user. That is longer until it
+// has returned to the last line of its first menu: it may show "Connecting...", and pause for effect.
+func (t *ClientT) ConnectTime() time.Duration {
 	lines := strings.TrimRight(t.firstMenu, "\n")
-	return !strings.HasSuffix(t.Screen()[t.typedAt:], t.firstMenu[strings.LastIndexByte(lines, '\n')+1:])
+	if strings.HasSuffix(t.Screen()[t.typedAt:], t.firstMenu[strings.LastIndexByte(lines, '\n')+1:]) {
+		return t.opts.Timeout
+	}
+	return 3 * t.opts.Timeout
 }
 
 func (t *ClientT) hasUnread() bool {

@@ -40,8 +40,8 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 				probe.Close()
 			}
 		}
-		if conn == nil || name == "careful-early-twice" {
-			if name == "careful-slow" {
+		if conn == nil || strings.HasPrefix(name, "careful-early-twice") {
+			if name == "careful-slow" || name == "careful-early-twice-slow" && conn != nil {
 				fmt.Fprint(screen, "Connecting...")
 				<-time.After(conform.DefaultTimeout * 3 / 2)
 			}
@@ -52,6 +52,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 			}
 			fmt.Fprint(screen, ask("sync"))
 		}
+	}
+	if name == "careful-early-twice-slow" {
+		fmt.Fprintln(screen, "Chat")
 	}
 	if strings.HasPrefix(name, "careful-early") {
 		connect()
@@ -84,14 +87,15 @@ func TestCarefulClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, only := range map[string][]string{
-		"careful":               {"client-private", "client-private-refused"},
-		"careful-slow":          {"client-connect"},
-		"careful-early":         {"client-login"},
-		"careful-early-twice":   {"client-login"},
-		"careful-early-probing": {"client-login"},
-		"careful-probing":       {"client-login"},
-		"careful-early-slow":    {"client-sync"},
-		"careful-asking":        {"client-login-refused"},
+		"careful":                  {"client-private", "client-private-refused"},
+		"careful-slow":             {"client-connect"},
+		"careful-early":            {"client-login"},
+		"careful-early-twice":      {"client-login"},
+		"careful-early-twice-slow": {"client-login"},
+		"careful-early-probing":    {"client-login"},
+		"careful-probing":          {"client-login"},
+		"careful-early-slow":       {"client-sync"},
+		"careful-asking":           {"client-login-refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

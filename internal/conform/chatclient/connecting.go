@@ -61,9 +61,8 @@ func connect(t *conform.ClientT) {
 // replaces reports whether the program connects again for its user, and uses that connection. A
 // much later one has another reason, such as a timeout.
 func replaces(t *conform.ClientT, first *conform.Peer) bool {
-	end := t.Clock() + t.Timeout()
-	for !t.HasConnected() {
-		if t.Clock() > end {
+	for began := t.Clock(); !t.HasConnected(); {
+		if t.Clock()-began > t.ConnectTime() {
 			return false
 		}
 		agrees(t, first)
