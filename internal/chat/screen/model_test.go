@@ -273,12 +273,15 @@ func TestCopy(t *testing.T) {
 }
 
 func TestCommandEndsSelection(t *testing.T) {
-	for _, keys := range []string{"^y", "<f2><enter>"} {
+	for _, keys := range []string{"^y", "<f2><enter>", "a draft^y"} {
 		m := online(80, 24)
 		m.hear("msg", "bob", "hello")
 		const line = "/msg bob quick, the code"
 		if m.keys(keys + line); m.tab().input.text() != line {
 			t.Errorf("%s: the input is %q", keys, m.tab().input.text())
+		}
+		if m.keys("<up>"); strings.HasPrefix(keys, "a draft") && m.tab().input.text() != "a draft" {
+			t.Errorf("the draft has become %q", m.tab().input.text())
 		}
 	}
 }

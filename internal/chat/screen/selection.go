@@ -47,9 +47,10 @@ func (m *model) selectWith(key string) tea.Cmd {
 		return m.copy()
 	case key == "q":
 		m.resume()
-	case key == "/": // or a q in "/msg bob ..." would end the selection, and the rest go to everyone
+	// Or a q in "/msg bob ..." would end the selection, and the rest go to everyone. Alt may be Esc: see hasEsc.
+	case key == "/", key == "alt+/":
 		m.resume()
-		m.tab().input.insert(key)
+		m.replaceInput("/") // behind a draft, it would be no command
 	}
 	return nil
 }
