@@ -30,16 +30,12 @@ func (t *ClientT) Accept(who string) *Peer {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		shown := quoteOr("nothing new", t.rig.Reaction())
-		if !t.ByHand() && (t.Screen() == "" || t.isStarting()) {
-			t.failIfUnstarted()
-		}
 		t.failIfStuck(expected)
 		t.Fail(NotConnected, expected, "it did not connect within %v; it showed %s", within, shown)
 	case err != nil:
 		t.Fail(BrokeOff, "a connection", "%v", err)
 	}
 	t.connected = true
-	t.run.connected.Store(true)
 	p := newPeer(t.T, who, conn)
 	p.program, p.Arrived = t, t.rig.Wake
 	p.Read()
@@ -50,15 +46,6 @@ func (t *ClientT) Accept(who string) *Peer {
 		})
 	}
 	return p
-}
-
-// failIfUnstarted leaves the run without a verdict if the program still runs, and has never
-// connected. Its command may compile it first: in a new sandbox, go run needs half a minute.
-func (t *ClientT) failIfUnstarted() {
-	if !t.run.connected.Load() && !t.rig.HasEnded() {
-		t.Fail(BrokeOff, "a program that starts", "the program did not start within %v: it hangs, or its command still compiles it; it showed %s",
-			StartTime, quoteOr("nothing", t.rig.Tail()))
-	}
 }
 
 // HasConnected reports whether a connection waits for [ClientT.Accept].

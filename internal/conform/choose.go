@@ -100,7 +100,6 @@ func (t *ClientT) awaitStart() {
 		}
 		t.failIfEnded("to show its menu", 0)
 	}
-	t.failIfUnstarted()
 	t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
 }
 

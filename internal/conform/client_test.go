@@ -235,46 +235,6 @@ func TestSlowStart(t *testing.T) {
 	}
 }
 
-// building is a program whose build tool does not finish. It has no socket, so a test can skip the time.
-type building struct {
-	scripted
-	net.Listener
-}
-
-type buildingProgram struct{ rig.Program }
-
-func (b building) Listen(context.Context) (net.Listener, error) { return b, nil }
-func (building) Accept() (net.Conn, error)                      { return nil, os.ErrDeadlineExceeded }
-func (building) Addr() net.Addr                                 { return &net.TCPAddr{} }
-func (building) Close() error                                   { return nil }
-func (buildingProgram) HasUnread() bool                         { return true }
-
-func (b building) Start(ctx context.Context, address string, shown func(string)) (rig.Program, error) {
-	p, err := b.scripted.Start(ctx, address, shown)
-	return buildingProgram{p}, err
-}
-
-// A program that has not started in time may be correct, so it gets no verdict instead of 0 points.
-func TestUnfinishedStartIsNoVerdict(t *testing.T) {
-	for name, test := range map[string]struct {
-		prints string
-		menu   bool
-	}{"go run": {"", true}, "maven": {"Scanning for projects...\r\n", true}, "go run without a menu": {"", false}} {
-		synctest.Test(t, func(t *testing.T) {
-			program := building{scripted: func(p *scriptedProgram) { p.show(test.prints); <-p.stopped }}
-			result := runClient(t, program, func(t *conform.ClientT) {
-				if t.StartProgram(); test.menu {
-					t.Choose("connect")
-				}
-				t.Accept("server")
-			})
-			if result.Kind != conform.BrokeOff {
-				t.Errorf("%s: %s: %s", name, result.Kind, result.Message)
-			}
-		})
-	}
-}
-
 // A wait for the screen ends, even if the next poll is always there before the answer to the last.
 func TestPollsWithoutAPause(t *testing.T) {
 	conns := make(chan net.Conn, 1)

@@ -90,7 +90,6 @@ type run struct {
 	eof      eofWatch
 
 	promptless atomic.Bool // a client's first menu has ended with a line feed, so later starts do not wait
-	connected  atomic.Bool // a client has connected in some check
 
 	mu      sync.Mutex // guards all below
 	results map[string]Result

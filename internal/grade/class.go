@@ -226,6 +226,7 @@ type (
 		Kind    conform.Kind   `json:"kind"`
 		Message string         `json:"message"`
 		Cause   string         `json:"cause"`
+		Took    float64        `json:"took_ms"`
 
 		overlooked bool // the failure has not blocked other checks
 	}

@@ -81,10 +81,10 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	defer box.release(ctx)
 	stop := box.watch(j.Limits)
 	defer func() { o.Incidents = append(o.Incidents, stop()...) }()
+	var output tail
 	if j.Part == "" {
-		text, err := j.run(ctx, box, "true")
-		if err != nil {
-			return Outcome{Problem: fmt.Sprintf("%v: %s", err, strings.TrimSpace(text))}
+		if err := j.run(ctx, box, "true", &output); err != nil {
+			return Outcome{Problem: fmt.Sprintf("%v: %s", err, &output)}
 		}
 		return Outcome{}
 	}
@@ -92,11 +92,15 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 		return Outcome{Problem: "copying the submission failed: " + err.Error()}
 	}
 	if j.Program.Build != "" {
-		if text, err := j.run(ctx, box, j.Program.Build); err != nil {
-			return Outcome{Problem: "the build failed: " + err.Error(), Printed: text}
+		if err := j.run(ctx, box, j.Program.Build, &output); err != nil {
+			return Outcome{Problem: "the build failed: " + err.Error(), Printed: output.String()}
 		}
 	}
 	o = j.check(ctx, box, check)
+	if o.Problem == "" && j.startsLate() {
+		j.rehearse(ctx, box)
+		o = j.check(ctx, box, check)
+	}
 	why := j.whyNoAnswers()
 	if o.Problem != "" || why == "" {
 		return o
@@ -105,6 +109,32 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	o = j.check(ctx, box, check)
 	o.Incidents = []string{fmt.Sprintf("graded up to step %d; %s", lastUnanswered, why)} // the new report does not say it
 	return o
+}
+
+// startsLate reports whether a client may have failed only because it did not start in time.
+func (j *Job) startsLate() bool {
+	var g Grade
+	g.read(new(Part), filepath.Join(j.Work, reportFile))
+	return !isServer(j.Part) && slices.ContainsFunc(g.results, func(r checkResult) bool {
+		return r.Step == 1 && (r.Kind == conform.Timeout || r.Kind == conform.NotConnected) && r.Took >= float64(conform.StartTime.Milliseconds())
+	})
+}
+
+// rehearse runs a client without input and without a server, until it prints something or ends. Its
+// command may compile it first, and each box has an empty cache: go run then needs half a minute.
+func (j *Job) rehearse(ctx context.Context, box *box) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	line := strings.NewReplacer("{host}", "127.0.0.1", "{port}", strconv.Itoa(j.Port)).Replace(j.Program.Run)
+	_ = j.run(ctx, box, line, onOutput(cancel)) // the next check reports what is wrong
+}
+
+// onOutput is a writer that calls a function instead of storing the text.
+type onOutput func()
+
+func (f onOutput) Write(text []byte) (int, error) {
+	f()
+	return len(text), nil
 }
 
 // lastUnanswered is the last step at which a chat server only forwards messages. At later steps, even
@@ -170,14 +200,13 @@ func (j *Job) arguments(box *box) ([]string, error) {
 
 func isServer(part conform.Target) bool { return part == conform.Server || part == conform.SumServer }
 
-// run runs a command line in the submission's folder, and returns the end of its output.
-func (j *Job) run(ctx context.Context, box *box, line string) (string, error) {
+// run runs a command line in the submission's folder, within the time for a build.
+func (j *Job) run(ctx context.Context, box *box, line string, output io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, j.Limits.Build)
 	defer cancel()
 	command := box.wrap(course.Words(line))
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	var output tail
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout, cmd.Stderr = output, output
 	cmd.WaitDelay = time.Second // a process that it has left may keep the output open
 	err := drive.Run(cmd)
 	defer box.sweep(ctx)
@@ -186,7 +215,7 @@ func (j *Job) run(ctx context.Context, box *box, line string) (string, error) {
 	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("%s has not ended after %v", line, j.Limits.Build)
 	}
-	return output.String(), err
+	return err
 }
 
 // tail stores the end of what is written to it.

@@ -5,12 +5,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +53,31 @@ func TestServerAfterAClient(t *testing.T) {
 	})
 	if err != nil || outcome.String() != "{}\n" {
 		t.Errorf("%s, %v", &outcome, err)
+	}
+}
+
+// A command like go run may need longer for its first start than a check waits.
+func TestClientCompilesAtItsStart(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it needs a shell")
+	}
+	for took, want := range map[string]string{"20001": "[false true]", "3001": "[false]"} {
+		t.Chdir(t.TempDir()) // the judge changes it
+		job := grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Client, Port: 1300}
+		job.Program.Run, job.Limits.Build = "touch built{port}; echo menu; sleep 3600", time.Hour
+		text, _ := json.Marshal(job)
+		rest, end := io.Pipe()
+		var built []bool // at each check
+		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(text), rest), io.Discard, func(_ context.Context, args []string, _ func([]string) []string) (string, error) {
+			_, missing := os.Stat("built1300")
+			built = append(built, missing == nil)
+			failure := `{"results": [{"step": 1, "status": "failed", "kind": "timeout", "took_ms": ` + took + `}]}`
+			return "", os.WriteFile(args[slices.Index(args, "--json")+1], []byte(failure), 0o600)
+		})
+		end.Close()
+		if err != nil || fmt.Sprint(built) != want {
+			t.Errorf("after %s ms: built is %v, want %s; %v", took, built, want, err)
+		}
 	}
 }
 
