@@ -120,21 +120,16 @@ func (j *Job) startsLate() bool {
 	})
 }
 
-// rehearse runs a client without input and without a server, until it prints something or ends. Its
-// command may compile it first, and each box has an empty cache: go run then needs half a minute.
+// rehearsalTime is how long a client's command may take to compile it.
+const rehearsalTime = 90 * time.Second
+
+// rehearse runs a client without input and without a server. Its command may compile it first,
+// and each box has an empty cache: go run then needs half a minute. Output means nothing: make prints first.
 func (j *Job) rehearse(ctx context.Context, box *box) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithTimeout(ctx, rehearsalTime)
 	defer cancel()
 	line := strings.NewReplacer("{host}", "127.0.0.1", "{port}", strconv.Itoa(j.Port)).Replace(j.Program.Run)
-	_ = j.run(ctx, box, line, onOutput(cancel)) // the next check reports what is wrong
-}
-
-// onOutput is a writer that calls a function instead of storing the text.
-type onOutput func()
-
-func (f onOutput) Write(text []byte) (int, error) {
-	f()
-	return len(text), nil
+	_ = j.run(ctx, box, line, io.Discard) // the next check reports what is wrong
 }
 
 // lastUnanswered is the last step at which a chat server only forwards messages. At later steps, even

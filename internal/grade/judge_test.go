@@ -64,7 +64,7 @@ func TestClientCompilesAtItsStart(t *testing.T) {
 	for took, want := range map[string]string{"20001": "[false true]", "3001": "[false]"} {
 		t.Chdir(t.TempDir()) // the judge changes it
 		job := grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Client, Port: 1300}
-		job.Program.Run, job.Limits.Build = "touch built{port}; echo menu; sleep 3600", time.Hour
+		job.Program.Run, job.Limits.Build = "echo compiling; sleep 0.2; touch built{port}", time.Hour
 		text, _ := json.Marshal(job)
 		rest, end := io.Pipe()
 		var built []bool // at each check
