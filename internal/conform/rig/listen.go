@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"runtime"
+	"slices"
 	"strconv"
 )
 
@@ -33,20 +34,27 @@ func (l localListener) Addr() net.Addr {
 	return &net.TCPAddr{IP: net.ParseIP(loopback), Port: l.TCPListener.Addr().(*net.TCPAddr).Port}
 }
 
-// Accept closes connections from other machines. If a program connects to an address of
-// its own machine, Linux takes the same address as the source.
+// Accept closes connections from other machines.
 func (l localListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := l.AcceptTCP()
 		if err != nil {
 			return nil, err
 		}
-		from, to := conn.RemoteAddr().(*net.TCPAddr).IP, conn.LocalAddr().(*net.TCPAddr).IP
-		if to.IsLoopback() || from.Equal(to) {
+		if conn.LocalAddr().(*net.TCPAddr).IP.IsLoopback() || isOurs(conn.RemoteAddr().(*net.TCPAddr).IP) {
 			return conn, nil
 		}
 		_ = conn.Close()
 	}
+}
+
+// isOurs reports whether an interface of this machine has an address.
+func isOurs(ip net.IP) bool {
+	ours, _ := net.InterfaceAddrs() // without them, only loopback addresses work
+	return slices.ContainsFunc(ours, func(a net.Addr) bool {
+		prefix, ok := a.(*net.IPNet)
+		return ok && prefix.IP.Equal(ip)
+	})
 }
 
 // reachable returns an address of a listener to which a program with only IPv4 can connect too.

@@ -20,7 +20,8 @@ func isolate(t *testing.T) {
 	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
 		t.Skipf("NOT RUN: it needs a network namespace: %v", err)
 	}
-	if out, err := exec.CommandContext(t.Context(), "sh", "-c", "ip link set lo up && ip address add 192.0.2.1/24 dev lo").CombinedOutput(); err != nil {
+	const setup = "ip link set lo up && ip address add 192.0.2.1/24 dev lo && ip address add 192.0.2.3/24 dev lo"
+	if out, err := exec.CommandContext(t.Context(), "sh", "-c", setup).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 }
@@ -33,6 +34,7 @@ func TestListenAcceptsOnlyThisMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+	l.(interface{ SetDeadline(time.Time) error }).SetDeadline(time.Now().Add(time.Minute))
 	dial := func(from net.IP, host string) net.Conn {
 		_, port, _ := net.SplitHostPort(l.Addr().String())
 		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from}}
@@ -44,7 +46,7 @@ func TestListenAcceptsOnlyThisMachine(t *testing.T) {
 		return conn
 	}
 	foreign := dial(net.IPv4(192, 0, 2, 2), "192.0.2.1")
-	for _, host := range []string{"127.0.0.1", "127.0.1.1", "192.0.2.1"} {
+	for _, host := range []string{"127.0.0.1", "127.0.1.1", "192.0.2.1", "192.0.2.3"} {
 		local := dial(nil, host)
 		conn, err := l.Accept()
 		if err != nil {
