@@ -188,7 +188,7 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 func privmsgWholeText(t *conform.ServerT) {
 	peers := members(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
-	for _, text := range []string{t.Text("Several words, AND"), t.Text("two  spaces  and"), t.Text("privmsg " + bob.Name)} {
+	for _, text := range []string{t.Text("several words, AND"), t.Text("two  spaces  and"), t.Text("privmsg " + bob.Name)} {
 		alice.Send(privmsg(bob.Name, text))
 		bob.Expect(conform.Exactly(privmsg(alice.Name, text)).Because(func(got string) string {
 			if got == privmsg(alice.Name, strings.Join(strings.Fields(text), " ")) {
