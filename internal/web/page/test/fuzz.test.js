@@ -119,19 +119,31 @@ for (const [name, work] of Object.entries(functions)) {
   });
 }
 
-test("a mark of direction does not make the rest of a text slow", () => {
-  const least = (text) => Math.min(...Array.from({ length: 5 }, () => cost(() => Array(100).fill(text).map(ordered))));
-  for (const rest of ["a", "\t"].map((unit) => `${unit.repeat(16_000)} \u05d0`)) {
-    const [without, marked] = [least(`a${rest}`), least(`a\u200e${rest}`)];
-    assert.ok(marked < 5 * without + 20, `${marked} ms, and ${without} ms without the mark`);
+/**
+ * Asserts that a call costs less than a multiple of another. They run in pairs, because the speed
+ * of a shared processor changes. A slow call loses most pairs.
+ * @param {number} factor
+ * @param {() => void} call
+ * @param {() => void} other
+ */
+function assertCostWithin(factor, call, other) {
+  const often = (once) => cost(() => Array.from({ length: 100 }, once));
+  const ratios = Array.from({ length: 9 }, () => often(call) / (often(other) + 5)).sort((a, b) => a - b);
+  assert.ok(ratios[4] < factor, `ratios of the costs: ${ratios.map((r) => r.toFixed(1)).join(" ")}`);
+}
+
+test("a mark of direction costs about one search of the text", () => {
+  for (const unit of ["a", "\t"]) {
+    const text = `a\u200e${unit.repeat(16_000)} \u05d0`;
+    const search = () => /[\p{sc=Hebrew}\p{sc=Arabic}]/u.test(text);
+    assertCostWithin(3, () => ordered(text), search);
   }
 });
 
-test("many marks of direction cost no more than one", () => {
-  const least = (marks) => {
+test("many marks of direction cost no search for each", () => {
+  const order = (marks) => {
     const text = `a${"\u200f".repeat(marks)}${"¡".repeat(8000)} \u05d0`;
-    return Math.min(...Array.from({ length: 5 }, () => cost(() => Array(20).fill(text).map(ordered))));
+    return () => ordered(text);
   };
-  const [one, many] = [least(1), least(50)];
-  assert.ok(many < 5 * one + 10, `${many} ms, and ${one} ms with one mark`);
+  assertCostWithin(7, order(50), order(1));
 });
