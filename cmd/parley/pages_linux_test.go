@@ -57,10 +57,6 @@ func TestPages(t *testing.T) {
 	if out, err := inside(t, "true").CombinedOutput(); err != nil {
 		t.Skipf("NOT RUN: the pages need namespaces and an overlay: %v: %s", err, out)
 	}
-	// This fills the build cache, so that pages do not wait for minutes.
-	if out, err := inside(t, "make", "build").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
 	for _, page := range pages(t) {
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()

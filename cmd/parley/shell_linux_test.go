@@ -4,7 +4,9 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -88,16 +90,31 @@ func (sh *shell) read(what string, use func(output string) (n int)) {
 // output instead.
 func until(t *testing.T, what string, come func() (ok bool, output string)) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
+	for looks, deadline := 1, time.Now().Add(time.Minute); ; looks++ {
 		ok, output := come()
 		if ok {
 			return
 		}
-		if time.Now().After(deadline) {
+		if looks%100 == 0 && compiles() { // with an empty cache, that takes minutes
+			deadline = time.Now().Add(time.Minute)
+		} else if time.Now().After(deadline) {
 			t.Fatalf("this did not come within a minute: %s\nbut only:\n%s", what, output)
 		}
 		time.Sleep(5 * time.Millisecond) //nolint:forbidigo // between two looks, not instead of one
 	}
+}
+
+// compiles reports whether a command of this page runs Go's compiler or linker. A page sees only
+// its own processes.
+func compiles() bool {
+	if os.Getenv("TEST_PAGE") == "" {
+		return false
+	}
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	return slices.ContainsFunc(processes, func(process string) bool {
+		name, _ := os.ReadFile(process + "/comm") // it may have ended
+		return string(name) == "compile\n" || string(name) == "link\n"
+	})
 }
 
 // write types a line.
