@@ -22,13 +22,17 @@ const (
 	manyParts   = 32
 	maxShare    = 4
 	timePerPart = 2 * time.Millisecond
+	// crisisParts is how many parts of one size SQLite merges within a commit. For each part beyond
+	// half as many, the writer merges pagesPerPart pages; see keepUp.
+	crisisParts  = 256
+	pagesPerPart = 8
 )
 
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
 // whose senders would wait for up to a second.
 func (l *Log) tendIndex() {
 	_ = l.file.setIndex(l.life, "automerge", 0)
-	_ = l.file.setIndex(l.life, "crisismerge", 256)
+	_ = l.file.setIndex(l.life, "crisismerge", crisisParts)
 	l.tend(func(bool) {
 		var pages int
 		err := l.file.gently(l.life, func(tx *sql.Tx) (more bool, err error) {
@@ -86,7 +90,7 @@ func (l *Log) mergeOrGiveWay(tx *sql.Tx) (pages int, err error) {
 			}
 		}
 	}()
-	return merge(ctx, tx)
+	return merge(ctx, tx, mergePages)
 }
 
 // mayPassMerge reports whether messages wait for the file, and a merge can still wait for them.
@@ -94,6 +98,25 @@ func (l *Log) mayPassMerge() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.queue) > 0 && l.unmerged <= maxUnmerged
+}
+
+// keepUp follows each commit. In a flood, it merges the more, the further tendIndex has fallen
+// behind. Without this backpressure, one commit would merge gigabytes, and a stop would wait for it (P-73).
+func (l *Log) keepUp() {
+	l.mu.Lock()
+	isFlood := l.unmerged > maxUnmerged
+	l.mu.Unlock()
+	if !isFlood || l.life.Err() != nil {
+		return
+	}
+	l.noteDamage(l.file.transactUntil(time.Now(), func(tx *sql.Tx) error {
+		var parts int
+		err := cmp.Or(l.present(), tx.QueryRow(countParts).Scan(&parts))
+		if excess := parts - crisisParts/2; err == nil && excess > 0 {
+			_, err = merge(l.life, tx, excess*pagesPerPart)
+		}
+		return err
+	}))
 }
 
 // mergeShare follows each [removeSome], which adds a part to the index. It merges while there are many
@@ -113,7 +136,7 @@ func (f *file) mergeShare(ctx context.Context, hasTime func() bool) {
 		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
 			step, cancel := context.WithTimeout(ctx, time.Duration(parts)*timePerPart)
 			defer cancel()
-			pages, err = merge(step, tx)
+			pages, err = merge(step, tx, mergePages)
 			return false, err
 		})
 		if err != nil {
@@ -128,12 +151,13 @@ func (f *file) mergeShare(ctx context.Context, hasTime func() bool) {
 }
 
 // countParts counts the parts of the index, which FTS5 calls segments. It reads only one row of each.
+const countParts = `WITH RECURSIVE part (id) AS (SELECT min(segid) FROM word_idx UNION ALL
+	SELECT (SELECT min(segid) FROM word_idx WHERE segid > id) FROM part WHERE id NOT NULL)
+	SELECT count(id) FROM part`
+
 func (f *file) countParts(ctx context.Context) (n int, err error) {
-	const count = `WITH RECURSIVE part (id) AS (SELECT min(segid) FROM word_idx UNION ALL
-		SELECT (SELECT min(segid) FROM word_idx WHERE segid > id) FROM part WHERE id NOT NULL)
-		SELECT count(id) FROM part`
 	if err = f.askDisk(ctx); err == nil {
-		err = f.read.QueryRowContext(ctx, count).Scan(&n)
+		err = f.read.QueryRowContext(ctx, countParts).Scan(&n)
 	}
 	return n, err
 }
@@ -146,15 +170,15 @@ func (f *file) setIndex(ctx context.Context, name string, value int) error {
 	})
 }
 
-// merge merges a piece of the index, and returns how many pages it wrote, also if ctx ends. There is
-// more to merge if those are mergePages: what a server adds meanwhile is less.
-func merge(ctx context.Context, tx *sql.Tx) (pages int, err error) {
+// merge merges about budget pages of the index, and returns how many it wrote, also if ctx ends.
+// There is more to merge if it has used the budget: what a server adds meanwhile is less.
+func merge(ctx context.Context, tx *sql.Tx, budget int) (pages int, err error) {
 	var before, after int
 	const changes = "SELECT total_changes()"
 	if err := tx.QueryRow(changes).Scan(&before); err != nil {
 		return 0, err
 	}
-	_, err = tx.ExecContext(ctx, "INSERT INTO word (word, rank) VALUES ('merge', ?)", mergePages)
+	_, err = tx.ExecContext(ctx, "INSERT INTO word (word, rank) VALUES ('merge', ?)", budget)
 	err = cmp.Or(err, tx.QueryRow(changes).Scan(&after))
 	return after - before, err
 }
@@ -169,7 +193,7 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
 	if err == nil {
 		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
-			pages, err := merge(ctx, tx)
+			pages, err := merge(ctx, tx, mergePages)
 			return pages >= mergePages, err
 		})
 	}

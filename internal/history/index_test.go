@@ -2,6 +2,8 @@ package history_test
 
 import (
 	"database/sql"
+	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -66,6 +68,37 @@ func TestAFloodWaitsForMerges(t *testing.T) {
 	await(t, "merges give way again", func() bool { return passes("two") })
 }
 
+// limitParts makes a change fail if the index has more parts than most.
+func limitParts(t *testing.T, file string, most int) {
+	edit(t, file, fmt.Sprintf(`CREATE TRIGGER piled AFTER UPDATE ON state WHEN (SELECT count(DISTINCT segid) FROM word_idx) > %d
+		BEGIN SELECT raise(FAIL, 'parts of the index pile up'); END`, most))
+}
+
+// If a flood outran the merges, SQLite would merge all parts in a commit, which no stop can cancel.
+//
+// Rules: P-73
+func TestAFloodPaysForItsMerges(t *testing.T) {
+	file := stored(t, "first")
+	limitParts(t, file, 140)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		m.say(strings.Repeat(".", history.MaxUnmerged)).Stored()
+		for i := range 160 { // within the second before the regular merge
+			if !m.say("more").Stored() {
+				t.Fatalf("message %d was not stored", i)
+			}
+		}
+	})
+}
+
+func TestMessagesShareAPart(t *testing.T) {
+	file := flooded(t, 1)
+	limitParts(t, file, 10)
+	if !open(t, history.Options{File: file}).say(slices.Repeat([]string{"hi"}, 200)...).Stored() {
+		t.Error("not stored")
+	}
+}
+
 // Each cancelled step has written to the disk, so the next one waits for a silent second.
 func TestMergesRestWhileTheChatIsBusy(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -119,8 +152,7 @@ func TestRemovalsMergeTheirParts(t *testing.T) {
 		},
 	} {
 		file := flooded(t, 60)
-		edit(t, file, `CREATE TRIGGER piled AFTER UPDATE ON state WHEN (SELECT count(DISTINCT segid) FROM word_idx) > 40
-			BEGIN SELECT raise(FAIL, 'parts of the index pile up'); END`)
+		limitParts(t, file, 40)
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { remove(t, file) })
 			if left := len(exported(t, file)); left != 1 {

@@ -6,6 +6,8 @@ import (
 	"database/sql"
 	"errors"
 	"os"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -213,6 +215,9 @@ func (l *Log) store(group []*batch) {
 	}
 	l.settle(group, erasures, err)
 	l.opts.Committed(newest.last(), err == nil, time.Since(began))
+	if err == nil {
+		l.keepUp()
+	}
 }
 
 // noteSetBack notes a gap if the file has lost messages since our last commit. SQLite's command
@@ -230,18 +235,20 @@ func (l *Log) noteSetBack(tx *sql.Tx) error {
 	return nil
 }
 
+// insert stores many rows with one statement, because each statement adds a part to the index.
 func insert(ctx context.Context, tx *sql.Tx, batches []*batch) error {
-	row, err := tx.Prepare("INSERT INTO message (id, at, sender, text) VALUES (?, ?, ?, ?)")
-	if err != nil {
-		return err
-	}
-	defer row.Close()
+	const columns, maxRows = 4, 64 // SQLite limits the values of a statement
+	var values []any
 	for _, b := range batches {
 		for _, m := range b.messages() {
 			sender, text := m.Parts()
-			if _, err := row.ExecContext(ctx, m.Stamp.ID, b.at, sender, text); err != nil {
-				return err
-			}
+			values = append(values, m.Stamp.ID, b.at, sender, text)
+		}
+	}
+	for some := range slices.Chunk(values, maxRows*columns) {
+		rows := strings.Repeat(",(?, ?, ?, ?)", len(some)/columns)[1:]
+		if _, err := tx.ExecContext(ctx, "INSERT INTO message (id, at, sender, text) VALUES "+rows, some...); err != nil {
+			return err
 		}
 	}
 	return nil
