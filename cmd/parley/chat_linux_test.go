@@ -255,6 +255,27 @@ func TestChatPlain(t *testing.T) {
 	}
 }
 
+func TestChatPlainRecallsNoPrivateLine(t *testing.T) {
+	t.Parallel()
+	const keyUp = "\x1b[A"
+	address, _ := serveChat(t)
+	joinBot(t, address)
+	c := joinChat(t, "bob", address, "--plain")
+	for _, step := range [][2]string{
+		{"/msg bot", "> /msg bot"},
+		{"\r", `\nbot> *\n`},
+		{"secret", "bot> secret"},
+		{"\r", `\nbot> *\n`},
+		{keyUp, `bot> secret *\nbot> secret`},
+		{"\x15/close", "bot> /close"},
+		{"\r", `\n> *\n`},
+		{keyUp + keyUp + "nothing", `\n> nothing`},
+	} {
+		c.press(step[0])
+		c.shows(step[1])
+	}
+}
+
 // ownTmux returns functions that run a command of the test's own tmux, and wait for a pattern on its screen.
 func ownTmux(t *testing.T) (tmux func(args ...string) string, shows func(pattern string)) {
 	t.Helper()

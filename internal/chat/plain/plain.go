@@ -164,14 +164,19 @@ func (d *display) completer(ctx context.Context) completer {
 
 func (d *display) enter(line string) {
 	d.entered = time.Now()
+	before := d.Current
 	if err := d.submit(line); err != nil {
 		d.println("! " + chat.Clean(err.Error()))
 		if d.opts.Script { // after "/mgs bob", the next line would go to everyone
 			d.err = cmp.Or(d.err, ErrUnsent)
 		}
 	}
-	if d.editor != nil {
-		d.editor.SetPrompt(chat.Clean(d.Current.Partner) + prompt)
+	if d.editor == nil {
+		return
+	}
+	d.editor.SetPrompt(chat.Clean(d.Current.Partner) + prompt)
+	if d.Current != before { // or ↑ would offer private lines to everyone
+		d.editor.ResetHistory()
 	}
 }
 

@@ -3,6 +3,7 @@ package screen
 import (
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	tea "charm.land/bubbletea/v2"
@@ -16,6 +17,26 @@ const (
 	pasteLines = 3
 	pasteBytes = 2000
 )
+
+// doublePress is the time within which two presses of a key may be one slip.
+const doublePress = 500 * time.Millisecond
+
+// pressOnce is press without a stray Enter. An Enter can lead from a command or the palette to a
+// waiting draft. If the user presses it twice, that must not send the draft.
+func (m *model) pressOnce(key tea.KeyPressMsg, now time.Time) tea.Cmd {
+	isEnter := key.String() == "enter"
+	if isEnter && now.Sub(m.reachedDraft) < doublePress {
+		m.reachedDraft = now // the key may be held
+		return nil
+	}
+	shown, mode := m.Current, m.mode
+	cmd := m.press(key)
+	m.reachedDraft = time.Time{}
+	if isEnter && (m.Current != shown || m.mode != mode) && m.tab().input.text() != "" {
+		m.reachedDraft = now
+	}
+	return cmd
+}
 
 func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 	name := key.String()

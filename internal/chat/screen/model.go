@@ -2,6 +2,7 @@ package screen
 
 import (
 	"slices"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/colorprofile"
@@ -40,6 +41,8 @@ type model struct {
 	palette palette
 	pasted  []string // lines that wait for the user's consent
 	notice  string   // styled; it stays until the next key
+
+	reachedDraft time.Time // when the last key, an Enter, led to a draft; see pressOnce
 }
 
 // tab is the state of the screen for one conversation.
@@ -93,7 +96,7 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		}
 	case tea.KeyPressMsg:
 		m.notice, m.away = "", false
-		cmd = m.press(msg)
+		cmd = m.pressOnce(msg, time.Now())
 	case correction:
 		if key := tea.KeyPressMsg(msg); m.mode == typing {
 			m.tab().input.pressInLine(key)
