@@ -3,10 +3,11 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-export GOFLAGS=-trimpath # shares the cache with make dist
+# Nobody runs this code, and it compiles faster without inlining and debug data.
+flags=(-trimpath -gcflags='all=-l -dwarf=false')
 for target in windows/amd64 darwin/arm64; do
 	echo "$target"
 	export GOOS=${target%/*} GOARCH=${target#*/} CGO_ENABLED=0
-	go build ./...
-	go vet ./...
+	go build "${flags[@]}" ./...
+	go vet "${flags[@]}" ./...
 done

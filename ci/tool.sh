@@ -8,7 +8,8 @@ built=$(go version -m "bin/$name" 2>/dev/null | awk '$1 == "mod" {print $3}' || 
 [ "$built" = "$version" ] && exit 0
 
 echo "building $name $version into ./bin (once; this may take a minute or two)"
-if ! GOBIN="$PWD/bin" go install "$package@$version"; then
+# The build takes longer than the tool's work, so it omits inlining and debug data. The standard library is in the cache.
+if ! GOBIN="$PWD/bin" go install -gcflags='all=-l -dwarf=false' -gcflags=std= -ldflags=-s "$package@$version"; then
 	echo "$name $version could not be built, so its checks did NOT run" >&2
 	exit 1
 fi
