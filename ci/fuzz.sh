@@ -10,11 +10,8 @@ list=$(go test -list '^Fuzz' $(ci/having.sh Fuzz)) || { echo "$list"; exit 1; }
 targets=$(awk '/^Fuzz/ {name[n++] = $1} $1 == "ok" {for (i = 0; i < n; i++) print $2, name[i]; n = 0}' <<<"$list")
 [ -n "$targets" ] || { echo "no fuzz target found" >&2; exit 1; }
 
-# Fuzzing compiles all libraries again, even SQLite. That is faster without inlining and debug data.
-quickly=(-gcflags={github.com,modernc.org}'/...=-l -dwarf=false')
-
 # fuzz LIMIT: inputs whose result depends on scheduling cannot be minimised, so one try is enough.
-fuzz() { go test "${quickly[@]}" -vet=off -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 1x "$package" >"$log" 2>&1; }
+fuzz() { go test -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 1x "$package" >"$log" 2>&1; }
 
 status=0
 while read -r package target; do

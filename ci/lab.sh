@@ -3,4 +3,5 @@
 set -euo pipefail
 cd "$(dirname "$0")/../lab"
 
+make -s -C .. build # with an empty cache, several packages would each compile all of it
 exec ../ci/gotest.sh lab -race -gcflags=modernc.org/...=-d=checkptr=0 -shuffle=on ./...
