@@ -26,6 +26,7 @@ func TestPragmas(t *testing.T) {
 	m := open(t, history.Options{File: newFile(t)})
 	for name, want := range map[string]string{
 		"journal_mode": "wal", "synchronous": "1", "secure_delete": "1", "fullfsync": "0", "locking_mode": "normal",
+		"temp_store": "2", // or a statement with many senders needs a temporary file
 	} {
 		if got := m.h.Pragma(name); got != want {
 			t.Errorf("%s is %s, want %s", name, got, want)
