@@ -207,3 +207,26 @@ func TestRetentionKeepsUpWithAFlood(t *testing.T) {
 		}
 	})
 }
+
+func TestRetentionOutrunsShortMessages(t *testing.T) {
+	const burst = 600
+	file := newFile(t)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
+		synctest.Wait() // for the first removal
+		flood := func() {
+			for range 5 {
+				m.say(slices.Repeat([]string{"hi"}, burst)...).Stored()
+			}
+		}
+		flood()
+		go m.h.Prune()
+		synctest.Wait()
+		flood()
+		synctest.Wait()
+		if left := len(exported(t, file)); left > 6*burst {
+			t.Errorf("the file has grown from %d to %d messages", 5*burst, left)
+		}
+		time.Sleep(time.Second) //nolint:forbidigo // in a bubble, until Prune has returned
+	})
+}

@@ -86,11 +86,13 @@ func (l *Log) expired() (upTo sql.Null[int64], err error) {
 // [file.gently], a flood would fill the disk.
 func (l *Log) removeUpTo(id int64) error {
 	l.lose(id) // first, so that a client that finds them nowhere learns of the gap
-	for l.life.Err() == nil {
+	for stored := l.Disk().Stored; l.life.Err() == nil; {
 		isCalm := l.watchFlood()
+		arrived := l.Disk().Stored - stored // a group can have thousands of short messages
+		stored += arrived
 		var removed int64
 		err := l.file.step(func(tx *sql.Tx) (err error) {
-			removed, err = removeSome(tx, "id <= ?1", "lost = max(lost, ?1)", id)
+			removed, err = removeSome(tx, stepLines+2*arrived, "id <= ?1", "lost = max(lost, ?1)", id)
 			return err
 		})
 		if err != nil || removed == 0 {
