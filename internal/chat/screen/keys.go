@@ -27,6 +27,7 @@ func (m *model) pressOnce(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	isEnter := key.String() == "enter"
 	if isEnter && now.Sub(m.reachedDraft) < doublePress {
 		m.reachedDraft = now // the key may be held
+		m.notice = m.bad.of("not sent; pause, then press Enter")
 		return nil
 	}
 	shown, mode := m.Current, m.mode

@@ -16,6 +16,7 @@ func TestDoubleEnterSendsNoDraft(t *testing.T) {
 			if m.keys("a draft^n" + command + "<enter><enter><enter>"); m.tab().input.text() != "a draft" {
 				t.Errorf("%s has sent the draft", command)
 			}
+			m.shows(t, "not sent")
 			if m.pressOnce(tea.KeyPressMsg{Code: tea.KeyEnter}, time.Now().Add(doublePress)); m.tab().input.text() != "" {
 				t.Errorf("after %s, a later Enter does not send the draft", command)
 			}
