@@ -329,7 +329,8 @@ func prepare(work string) error {
 // itself has failed, or was interrupted.
 func (o *Options) judge(ctx context.Context, job *Job) (outcome Outcome, err error) {
 	const slack = time.Minute + drive.BlockTime // to copy the submission, to wait for its port, and to write reports
-	limited, cancel := context.WithTimeout(ctx, job.Limits.Build+rehearsalTime+2*job.Limits.Time+slack) // a check may be repeated
+	// A check may be repeated once.
+	limited, cancel := context.WithTimeout(ctx, job.Limits.Build+rehearsalTime+2*job.Limits.Time+slack)
 	defer cancel()
 	cmd := o.Judge(limited)
 	orders, err := cmd.StdinPipe()
