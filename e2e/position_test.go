@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -369,16 +370,21 @@ func TestSecondSearch(t *testing.T) {
 	}
 }
 
-// TestMissedInAnotherArea shows the people on a phone while many messages arrive. Then the log
+// TestMissedInAnotherArea shows something else on a phone while many messages arrive. Then the log
 // stops at the first of them.
 func TestMissedInAnotherArea(t *testing.T) {
-	s := serve(t, "--spam-rate", "0")
+	t.Run("people", func(t *testing.T) { missBetween(t, "#switch-people", "#switch-log") })
+	t.Run("search", func(t *testing.T) { missBetween(t, "#show-search", "#search .choices button") })
+}
+
+func missBetween(t *testing.T, away, back string) {
+	s := serve(t, "--spam-rate", "0", "--history", filepath.Join(t.TempDir(), "history.db"))
 	tb := s.open(390, 844, chromedp.EmulateMobile)
-	tb.click("#switch-people")
+	tb.click(away)
 	tb.do(twoFrames)
 	s.dial().lines(0, 60)
 	tb.wait(`document.title === "(60) parley"`)
-	tb.click("#switch-log")
+	tb.click(back)
 	tb.do(twoFrames)
 	if is := get[string](tb, firstVisible); !strings.HasPrefix(is, "line 0at") || get[string](tb, "document.title") != "(60) parley" {
 		t.Errorf("the first visible message is %q, and the title %q", is, get[string](tb, "document.title"))

@@ -47,6 +47,8 @@ export class LogView {
   #box = byId("log");
   #latest = byId("latest");
   #empty = byId("empty");
+  /** It covers the log while it is open. */
+  #search = byId("search", HTMLDialogElement);
   #scroll = new Scroll(this.#box, {
     released: (dragged, moved) => {
       if (moved) this.#firstNew = this.#conversation?.firstNew ?? null; // a drag to the end does not stop there
@@ -86,12 +88,13 @@ export class LogView {
       else this.draw();
     });
     for (const event of ["focus", "blur"]) window.addEventListener(event, () => this.#updateSeen());
+    new MutationObserver(() => this.draw()).observe(this.#search, { attributeFilter: ["open"] });
   }
 
   /** Tells the chat whether the user sees the end of the log, or reads older messages. */
   #updateSeen() {
     const following = this.#scroll.following && !this.#scroll.held;
-    this.#chat.setSeen(following && inFront() && this.#box.clientHeight > minHeight, !following);
+    this.#chat.setSeen(following && inFront() && !this.#search.open && this.#box.clientHeight > minHeight, !following);
   }
 
   /** Moves the focus away from a button that disappears. */
@@ -186,7 +189,7 @@ export class LogView {
   draw() {
     // A narrow window shows another area, or a keyboard leaves no room. Then the log could not stop at the first new message.
     const cramped = this.#box.classList.toggle("cramped", this.#box.clientHeight <= minHeight);
-    this.#inSight &&= !cramped;
+    this.#inSight &&= !cramped && !this.#search.open;
     if (cramped && this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true }); // a hidden link loses the focus
     if (cramped) return;
     const c = this.#chat.conversation(this.#chat.current);
@@ -199,7 +202,7 @@ export class LogView {
       this.#scroll.following = true;
       this.#position = this.#firstNew = null;
     }
-    if (this.#scroll.held && !switched) return this.#wait();
+    if ((this.#scroll.held || this.#search.open) && !switched) return this.#wait();
     if (this.#position && this.#scroll.atEnd && this.#isNewestNext(c)) {
       this.#scroll.following = true;
       this.#position = null;
@@ -245,7 +248,7 @@ export class LogView {
     return before !== undefined && before !== messages.at(-1) && this.#drawn.has(before);
   }
 
-  /** Only counts new messages, while the user holds the scroll bar. */
+  /** Only counts new messages, while the user holds the scroll bar or searches. */
   #wait() {
     this.#updateSeen();
     this.#drawLatest();
