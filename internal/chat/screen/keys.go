@@ -18,8 +18,8 @@ const (
 	pasteBytes = 2000
 )
 
-// doublePress is the time within which two presses of a key may be one slip.
-const doublePress = 500 * time.Millisecond
+// doublePress is the time within which two presses of a key may be one slip. X11 repeats a held key after 660 ms.
+const doublePress = 750 * time.Millisecond
 
 // pressOnce is press without a stray Enter. An Enter can lead from a command or the palette to a
 // waiting draft. If the user presses it twice, that must not send the draft.
@@ -51,7 +51,10 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 		m.escape()
 	case m.hasEsc(key):
 		m.escape()
-		m.tab().input.insert(withoutAlt(key))
+		if key.Code != tea.KeyEnter && key.Code != tea.KeyEsc { // who tries to stop a paste must send nothing
+			key.Text, key.Mod = withoutAlt(key), key.Mod&^tea.ModAlt
+			return m.press(key)
+		}
 	case name == "ctrl+c" && input.text() != "":
 		m.replaceInput("")
 	case bound >= 0:
@@ -70,11 +73,12 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 }
 
 // hasEsc reports whether a key with Alt counts as Esc and that key. tmux joins the two within half a
-// second, and a stalled link does too. The user would publish a paste that they have tried to stop.
+// second, and a stalled link does too. If both were lost, the user would publish a paste that they have
+// tried to stop, or "/msg bob" without its slash.
 func (m *model) hasEsc(key tea.KeyPressMsg) bool {
-	moves := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight}, key.Code) && m.tab().input.text() != ""
+	moves := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight}, key.Code) && (m.tab().input.text() != "" || m.mode == choosing)
 	edits := moves || key.Code == tea.KeyBackspace // also if it is held for too long
-	return key.Mod.Contains(tea.ModAlt) && (key.Code == tea.KeyEsc || m.mode == confirming || m.Paste != nil && !edits)
+	return key.Mod.Contains(tea.ModAlt) && (!edits || m.mode != typing && m.mode != choosing)
 }
 
 // withoutAlt returns the text that a key would have without Alt, if any.

@@ -47,10 +47,13 @@ func (m *model) selectWith(key string) tea.Cmd {
 		return m.copy()
 	case key == "q":
 		m.resume()
-	// Or a q in "/msg bob ..." would end the selection, and the rest go to everyone. Alt may be Esc: see hasEsc.
-	case key == "/", key == "alt+/":
+	// Or a q in "/msg bob ..." would end the selection, and the rest go to everyone.
+	case key == "/":
 		m.resume()
 		m.replaceInput("/") // behind a draft, it would be no command
+	case key == "?", key == "f1":
+		m.resume()
+		m.mode, m.palette = choosing, palette{}
 	}
 	return nil
 }

@@ -23,3 +23,43 @@ func TestDoubleEnterSendsNoDraft(t *testing.T) {
 		})
 	}
 }
+
+// X11 repeats a held key after 660 ms.
+func TestHeldEnterSendsNoDraft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := online(80, 12)
+		m.hear("privmsg", "bob", "psst")
+		m.keys("a draft^n/close<enter>")
+		m.pressOnce(enterKey, time.Now().Add(660*time.Millisecond))
+		m.shows(t, "not sent")
+	})
+}
+
+// tmux joins Esc and the next key. Without its slash, a private message would go to everyone.
+func TestJoinedEscIsTwoKeys(t *testing.T) {
+	for _, before := range []string{"", "<pgup>", "^y", "?", "<f2><enter>"} {
+		for next, joined := range map[string]tea.KeyPressMsg{
+			"/": {Code: '/'}, "?": {Code: '?'}, "N": {Code: 'n', Mod: tea.ModShift}, "^g": {Code: 'g', Mod: tea.ModCtrl},
+		} {
+			got, want := online(80, 12), online(80, 12)
+			for _, m := range []*model{got, want} {
+				m.hear("msg", "bob", "hello")
+				m.hear("privmsg", "bob", "psst")
+				m.keys(before)
+			}
+			joined.Mod |= tea.ModAlt
+			got.Update(joined)
+			if want.keys("<esc>" + next); got.mode != want.mode || got.Current.Partner != want.Current.Partner || got.tab().input.text() != want.tab().input.text() {
+				t.Errorf("%s, Esc and %s give\n%s\nwant\n%s", before, next, got.text(), want.text())
+			}
+		}
+	}
+}
+
+func TestPaletteEndsSelection(t *testing.T) {
+	m := online(80, 12)
+	m.hear("msg", "bob", "hello")
+	if m.keys("^y?msg bob my code"); m.palette.query.text() != "msg bob my code" {
+		t.Errorf("the text is not in the palette:\n%s", m.text())
+	}
+}
