@@ -89,7 +89,7 @@ func TestTypingAfterClose(t *testing.T) {
 	tb.click("#conversations li:nth-child(2) .row")
 	tb.click("#conversations li:nth-child(3) .close")
 	tb.do(chromedp.KeyEvent("the secret"))
-	tb.wait(draft + `.endsWith("secret")`)
+	tb.wait(draft + ` === "the secret"`)
 	if got := get[string](tb, `document.querySelector("#title").textContent`); got != "bob" {
 		t.Errorf("the text is in the conversation %q", got)
 	}

@@ -37,7 +37,7 @@ const text = byId("text", HTMLTextAreaElement);
 const login = new LoginView(session, chat, focusText);
 const token = new TokenView(session);
 const log = new LogView(chat, session, focusText);
-const conversations = new ConversationsView(chat, open);
+const conversations = new ConversationsView(chat, open, focusText);
 const people = new PeopleView(chat, (name) => {
   if (name === chat.me.name) login.open();
   else open(name);

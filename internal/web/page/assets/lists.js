@@ -48,8 +48,9 @@ export class ConversationsView {
   /**
    * @param {Chat} chat
    * @param {(name: string) => void} open
+   * @param {() => void} focusText
    */
-  constructor(chat, open) {
+  constructor(chat, open, focusText) {
     const box = byId("conversations-list");
     this.#chat = chat;
     this.#list = new NameList(box, (name) => {
@@ -57,9 +58,12 @@ export class ConversationsView {
       const item = row(() => open(name), sign, el("bdi", "", name || "Everybody"), el("span", "count"), el("span", "hidden"));
       if (name) {
         const close = button("close", "×", () => {
+          // After a click, the user may type on. With the keyboard, they may close the next one.
+          const stays = name !== chat.current && !close.matches(":focus-visible");
           chat.close(name);
           // A space would open any other row, and a user who types on would write there.
           /** @type {HTMLElement | null} */ (box.querySelector("[aria-current]"))?.focus();
+          if (stays) focusText();
         });
         close.ariaLabel = `Close the conversation with ${name}`;
         item.append(close);
