@@ -16,7 +16,7 @@ import (
 )
 
 // runCareful is a client that sends private messages only to names in the list of users. Its name can
-// make it connect early, slowly or twice, ask a question after a refused login, or drop capitals.
+// make it connect early, slowly or twice, ask a question after a refused login, or change capitals.
 func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -26,6 +26,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		keys.Scan()
 		if name == "careful-lowers-"+question {
 			return strings.ToLower(keys.Text())
+		}
+		if text := keys.Text(); name == "careful-capitalizes-"+question && text != "" {
+			return strings.ToUpper(text[:1]) + text[1:]
 		}
 		return keys.Text()
 	}
@@ -109,8 +112,8 @@ func TestCarefulClients(t *testing.T) {
 }
 
 func TestPrivateMessageKeepsCapitals(t *testing.T) {
-	for _, question := range []string{"To: ", "Text: "} {
-		programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], "careful-lowers-" + question, "{host}:{port}"}})
+	for _, question := range []string{"lowers-To: ", "lowers-Text: ", "capitalizes-To: ", "capitalizes-Text: "} {
+		programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], "careful-" + question, "{host}:{port}"}})
 		if err != nil {
 			t.Fatal(err)
 		}

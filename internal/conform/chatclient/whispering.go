@@ -24,7 +24,7 @@ func whispering() []*conform.Check {
 
 func private(t *conform.ClientT) {
 	p := authorized(t)
-	to, text := t.Name("Bob"), t.Text("This is for you alone")
+	to, text := t.Name("deWitt"), t.Text("this is for YOU alone") // any change of case shows
 	listsToo(t, p, to)
 	for range 2 {
 		t.Choose("private", to, text)
