@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -46,7 +47,8 @@ type Options struct {
 	// twice at the same time.
 	Progress func(Progress)
 
-	build string // the hash of Executable; Run sets it
+	build   string        // the hash of Executable; Run sets it
+	machine *sync.RWMutex // judges share it, except one that must run alone; Run sets it
 }
 
 // Unprotected returns why the sandbox, or the change to a separate user, does not work, or nil.
@@ -98,6 +100,7 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 		opts.Jobs = capacity(uint64(opts.Course.Limits.Memory))
 	}
 	tasks := opts.tasks(class)
+	opts.Jobs, opts.machine = min(opts.Jobs, len(tasks)), new(sync.RWMutex)
 	progress := tracker{report: opts.Progress, state: Progress{Programs: len(tasks)}}
 	jobs, ctx := errgroup.WithContext(ctx)
 	jobs.SetLimit(opts.Jobs)
@@ -302,10 +305,11 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 	for _, folder := range []string{o.Results, filepath.Dir(job.Work)} { // their pages show the old grade
 		_ = os.Remove(filepath.Join(folder, index)) // it need not exist
 	}
-	if err := prepare(job.Work); err != nil {
-		return outcome, err
+	outcome, err = o.attempt(ctx, job, o.machine.RLocker())
+	if outcome.Late && o.Jobs > 1 { // the others may have taken the time that it needs to compile
+		outcome, err = o.attempt(ctx, job, o.machine)
 	}
-	if outcome, err = o.judge(ctx, job); err != nil {
+	if err != nil {
 		return outcome, err
 	}
 	text, err := json.MarshalIndent(record{key, outcome}, "", "  ")
@@ -313,6 +317,16 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 		return outcome, err
 	}
 	return outcome, errors.Join(os.RemoveAll(filepath.Join(job.Work, diskFolder)), os.WriteFile(file, text, 0o644))
+}
+
+// attempt judges a job from its beginning, while it holds a share of the machine.
+func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Outcome, error) {
+	share.Lock()
+	defer share.Unlock()
+	if err := prepare(job.Work); err != nil {
+		return Outcome{}, err
+	}
+	return o.judge(ctx, job)
 }
 
 // prepare creates the folder of a job, and removes the files of an earlier run. Other files stay:

@@ -41,6 +41,7 @@ type Outcome struct {
 	Problem   string   `json:"problem,omitempty"`   // why there is no grade
 	Incidents []string `json:"incidents,omitempty"` // what may have cost points, such as a limit
 	Printed   string   `json:"printed,omitempty"`   // the last output of a build or a program that failed
+	Late      bool     `json:"late,omitempty"`      // a client has not started in time, even after a rehearsal
 }
 
 // Checker runs parley with these arguments, which begin with "check". It passes the command
@@ -100,6 +101,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	if o.Problem == "" && j.startsLate() {
 		j.rehearse(ctx, box)
 		o = j.check(ctx, box, check)
+		o.Late = j.startsLate()
 	}
 	why := j.whyNoAnswers()
 	if o.Problem != "" || why == "" {

@@ -14,6 +14,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -155,6 +156,42 @@ func TestClassInAVisibleFolder(t *testing.T) {
 		opts.Read = []string{visible}
 		if _, err := grade.Run(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "could read") {
 			t.Errorf("with %s: %v", visible, err)
+		}
+	}
+}
+
+// Clients that compile at the same time can all be too late. Here the first two judges find that.
+func TestLateClientIsJudgedAlone(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only sandboxes run at the same time")
+	}
+	opts, _ := options(t)
+	if opts.Sandbox, opts.Jobs = true, 2; grade.Unprotected(t.Context(), &opts) != nil {
+		t.Skip("this machine has no sandbox")
+	}
+	submit(t, opts.Folder+"/alice", "project.toml", runs)
+	submit(t, opts.Folder+"/bob", "project.toml", runs)
+	var judges atomic.Int32
+	both, lock := make(chan struct{}), filepath.Join(t.TempDir(), "lock")
+	opts.Judge = func(ctx context.Context) *exec.Cmd {
+		script := `echo '{"late": true}'`
+		switch judges.Add(1) {
+		case 1:
+			<-both
+		case 2:
+			close(both)
+		default:
+			script = `mkdir "$0" && sleep 0.2 && rmdir "$0" && echo '{"late": true, "problem": "alone"}'`
+		}
+		return exec.CommandContext(ctx, "sh", "-c", script, lock)
+	}
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range class.Students {
+		if got := s.Grades[0].Problem; got != "alone" {
+			t.Errorf("%s: %s", s.Name, got)
 		}
 	}
 }
