@@ -26,7 +26,7 @@ var private = []*conform.Check{
 	{
 		ID: "privmsg-whole-text", Rule: proto.P51, Also: []proto.Rule{proto.P9}, Step: privateFrom, Points: 1,
 		Title:      "The text of a private message is everything after the recipient's name and a space",
-		Hint:       "Split only at the first two spaces, because the text may contain spaces too. Do not change its letters.",
+		Hint:       "Split only at the first two spaces, because the text may contain spaces too. Keep the capitals of the text and of the name.",
 		Needs:      []string{"privmsg-delivered"},
 		TestServer: privmsgWholeText,
 	},
@@ -186,7 +186,7 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 }
 
 func privmsgWholeText(t *conform.ServerT) {
-	peers := members(t, "alice", "bob")
+	peers := members(t, "alice", "Bob") // a server may look only for names in small letters
 	alice, bob := peers[0], peers[1]
 	for _, text := range []string{t.Text("several words, AND"), t.Text("two  spaces  and"), t.Text("privmsg " + bob.Name)} {
 		alice.Send(privmsg(bob.Name, text))

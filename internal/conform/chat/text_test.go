@@ -106,3 +106,11 @@ func TestPrivateTextKeepsCapitals(t *testing.T) {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
+
+func TestRecipientKeepsCapitals(t *testing.T) {
+	lower := strings.NewReplacer("privmsg B", "privmsg b").Replace
+	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return cutConn{conn, lower} })
+	if r := runAlone(t, "privmsg-whole-text", opts); r.Status != conform.Failed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
