@@ -208,15 +208,20 @@ func TestRetentionKeepsUpWithAFlood(t *testing.T) {
 	})
 }
 
-func TestRetentionOutrunsShortMessages(t *testing.T) {
-	const burst = 600
+func TestRetentionOutrunsAFlood(t *testing.T) {
+	t.Run("short", func(t *testing.T) { outrun(t, 600, "hi") })
+	t.Run("long", func(t *testing.T) { outrun(t, 15, strings.Repeat(".", 16000)) })
+}
+
+func outrun(t *testing.T, burst int, text string) {
+	const bursts, lag = 12, 4 // the writer may get the file several times in a row
 	file := newFile(t)
 	synctest.Test(t, func(t *testing.T) {
 		m := open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
 		synctest.Wait() // for the first removal
 		flood := func() {
-			for range 5 {
-				m.say(slices.Repeat([]string{"hi"}, burst)...).Stored()
+			for range bursts {
+				m.say(slices.Repeat([]string{text}, burst)...).Stored()
 			}
 		}
 		flood()
@@ -224,8 +229,8 @@ func TestRetentionOutrunsShortMessages(t *testing.T) {
 		synctest.Wait()
 		flood()
 		synctest.Wait()
-		if left := len(exported(t, file)); left > 6*burst {
-			t.Errorf("the file has grown from %d to %d messages", 5*burst, left)
+		if left := len(exported(t, file)); left > (bursts+lag)*burst {
+			t.Errorf("the file has grown from %d to %d messages", bursts*burst, left)
 		}
 		time.Sleep(time.Second) //nolint:forbidigo // in a bubble, until Prune has returned
 	})

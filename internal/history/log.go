@@ -83,6 +83,7 @@ type Log struct {
 	progress chan struct{} // closed when the queue gets shorter
 	queued   int           // bytes in the queue, with what the batches cost
 	unmerged int64         // such bytes since the index last had nothing to merge
+	settled  int64         // such bytes that have ever left the queue
 	unkept   int64         // the newest ID that was not stored since the start
 	disk     Disk
 	erasures int64 // how many the file had when memory was last cleared for it

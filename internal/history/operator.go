@@ -53,7 +53,7 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 	err = changing(name, func(f *file) error {
 		for erased := int64(1); erased > 0; {
 			err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
-				erased, err = removeSome(tx, stepLines, "sender = ?1", "erasures = erasures + 1", sender)
+				erased, err = removeSome(tx, amount{stepLines, maxGroup}, "sender = ?1", "erasures = erasures + 1", sender)
 				removed += erased
 				return false, err
 			})
@@ -141,15 +141,18 @@ func (f *file) gently(ctx context.Context, change func(*sql.Tx) (more bool, err 
 	return ctx.Err()
 }
 
+// amount measures messages.
+type amount struct{ lines, bytes int64 }
+
 // removeSome removes the oldest messages that meet a condition, and notes that in the file's
-// state. Both may use arg as ?1. Each word costs as much as it did when it was stored, so one
-// change removes no more bytes than a group has.
-func removeSome(tx *sql.Tx, most uint64, condition, note string, arg any) (removed int64, err error) {
+// state. Both may use arg as ?1. Each word costs as much as it did when it was stored, so
+// most limits the bytes too.
+func removeSome(tx *sql.Tx, most amount, condition, note string, arg any) (removed int64, err error) {
 	const remove = `UPDATE state SET %s;
 		WITH oldest AS (SELECT id, octet_length(text) AS size FROM message WHERE %s ORDER BY id LIMIT %d),
 			summed AS (SELECT id, sum(size) OVER (ORDER BY id) - size AS earlier FROM oldest)
 		DELETE FROM message WHERE id IN (SELECT id FROM summed WHERE earlier < %d)`
-	result, err := tx.Exec(fmt.Sprintf(remove, note, condition, most, maxGroup), arg)
+	result, err := tx.Exec(fmt.Sprintf(remove, note, condition, most.lines, most.bytes), arg)
 	if err != nil {
 		return 0, err
 	}

@@ -86,13 +86,14 @@ func (l *Log) expired() (upTo sql.Null[int64], err error) {
 // [file.gently], a flood would fill the disk.
 func (l *Log) removeUpTo(id int64) error {
 	l.lose(id) // first, so that a client that finds them nowhere learns of the gap
-	for stored := l.Disk().Stored; l.life.Err() == nil; {
+	for before := l.written(); l.life.Err() == nil; {
 		isCalm := l.watchFlood()
-		arrived := l.Disk().Stored - stored // a group can have thousands of short messages
-		stored += arrived
+		now := l.written() // the writer may have stored several groups since the last step
+		most := amount{stepLines + 2*(now.lines-before.lines), min(maxGroup+2*(now.bytes-before.bytes), maxRemoval)}
+		before = now
 		var removed int64
 		err := l.file.step(func(tx *sql.Tx) (err error) {
-			removed, err = removeSome(tx, stepLines+2*arrived, "id <= ?1", "lost = max(lost, ?1)", id)
+			removed, err = removeSome(tx, most, "id <= ?1", "lost = max(lost, ?1)", id)
 			return err
 		})
 		if err != nil || removed == 0 {
@@ -102,6 +103,16 @@ func (l *Log) removeUpTo(id int64) error {
 		l.file.mergeShare(l.life, isCalm)
 	}
 	return l.life.Err()
+}
+
+// maxRemoval bounds a step of [Log.removeUpTo] in bytes, because senders wait for it.
+const maxRemoval = 16 * maxGroup
+
+// written returns what the writer has done since the start.
+func (l *Log) written() amount {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return amount{int64(l.disk.Stored), l.settled}
 }
 
 // watchFlood returns a function that reports whether the writer has had much less to store since

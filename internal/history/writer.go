@@ -268,6 +268,7 @@ func (l *Log) settle(group []*batch, erasures int64, err error) {
 		*count += uint64(b.n)
 		l.disk.Waiting -= b.n
 		l.queued -= b.cost()
+		l.settled += int64(b.cost())
 	}
 	if l.queue = l.queue[len(group):]; len(l.queue) == 0 {
 		l.queue = nil // or its array would hold lines that are on disk
