@@ -113,3 +113,9 @@ func (l *Log) CloseFile() { _ = l.file.close() }
 
 // LockFile is the server's own descriptor of the file.
 func (l *Log) LockFile() *os.File { return l.lock.file }
+
+// OperatorPragma is [Log.Pragma] for an operator's command.
+func OperatorPragma(name, setting string) (value string, err error) {
+	err = readWrite(name, func(f *file) error { return f.write.QueryRow("PRAGMA " + setting).Scan(&value) })
+	return value, err
+}

@@ -69,24 +69,21 @@ type file struct {
 	asking chan struct{}
 }
 
-// openFile opens a file, and creates a missing one for a server. It leaves files of other programs
-// as they are. present reports whether the name still belongs to this file, see [guarded].
-func openFile(name string, forServer bool, present func() error) (*file, error) {
+// openFile opens a file, and creates a missing one. It leaves files of other programs as
+// they are. present reports whether the name still belongs to this file, see [guarded].
+func openFile(name string, mayCreate bool, present func() error) (*file, error) {
 	info, err := os.Stat(name)
 	switch {
-	case err != nil && !forServer:
+	case err != nil && !mayCreate:
 		return nil, err
 	case err == nil && info.IsDir():
 		return nil, errDirectory
-	case err == nil && info.Size() == 0 && !forServer:
+	case err == nil && info.Size() == 0 && !mayCreate:
 		return nil, errForeign
 	}
 	f := &file{name: name, present: present, retry: retryTime, asking: make(chan struct{}, 1)}
-	writer := "_txlock=immediate"
-	if forServer { // a full temporary folder must not cost messages, but an operator's VACUUM needs that folder
-		writer += "&_pragma=temp_store(MEMORY)"
-	}
-	if f.write, err = sql.Open("sqlite", dsn(name, writer)); err != nil {
+	// A full temporary folder must not prevent a change.
+	if f.write, err = sql.Open("sqlite", dsn(name, "_txlock=immediate&_pragma=temp_store(MEMORY)")); err != nil {
 		return nil, err
 	}
 	reader, err := sqlite.NewConnector(dsn(name, "_pragma=query_only(1)"))

@@ -103,7 +103,8 @@ func vacuum(ctx context.Context, name string) error {
 	defer lock.release()
 	return readWrite(name, func(f *file) error {
 		_ = f.lockLog() // without it, other commands take us for a server that uses another name
-		if _, err := f.write.ExecContext(ctx, "VACUUM"); err != nil {
+		// The temporary copy may be larger than the memory.
+		if _, err := f.write.ExecContext(ctx, "PRAGMA temp_store = FILE; VACUUM"); err != nil {
 			return err
 		}
 		if err := f.emptyLog(); !isLocked(err) { // else the last program that closes the file does it

@@ -458,3 +458,25 @@ func TestUnusableFiles(t *testing.T) {
 		t.Error("the empty file was changed")
 	}
 }
+
+func TestOperatorNeedsNoTemporaryFolder(t *testing.T) {
+	if got, err := history.OperatorPragma(stored(t, "first"), "temp_store"); got != "2" {
+		t.Errorf("temp_store is %q: %v", got, err)
+	}
+}
+
+// While a sender still waits for its ID, an alarm would be false.
+func TestShortWaitIsNoFailure(t *testing.T) {
+	file := stored(t, "first")
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file, Overdue: func(int64) {}}.WithRetry(time.Second))
+		defer lockFile(t, file)()
+		m.say("hi")
+		for _, fails := range []bool{false, true} {
+			time.Sleep(4500 * time.Millisecond) //nolint:forbidigo // in a bubble
+			if err := m.h.Disk().Err; (err != nil) != fails {
+				t.Errorf("the error is %v, want one: %v", err, fails)
+			}
+		}
+	})
+}

@@ -86,7 +86,7 @@ func (l *Log) reportOverdue() {
 	})
 }
 
-// overdue returns the newest ID that has waited for this time, or 0. It notes such a wait as a failure.
+// overdue returns the newest ID that has waited for this time, or 0. A wait of senderTime is a failure.
 func (l *Log) overdue(wait time.Duration) (upTo int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -96,7 +96,7 @@ func (l *Log) overdue(wait time.Duration) (upTo int64) {
 		}
 		upTo = b.last()
 	}
-	if upTo > 0 && l.disk.Err == nil {
+	if upTo > 0 && wait >= senderTime && l.disk.Err == nil {
 		l.note(errSlow)
 	}
 	return upTo
