@@ -49,12 +49,13 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 		return tea.ClearScreen
 	case name == "esc", name == "ctrl+c" && (m.mode != typing || m.Paste != nil):
 		m.escape()
+	case m.steersAfterEsc(name):
+		m.escape()
+		key.Text, key.Mod = withoutAlt(key), key.Mod&^tea.ModAlt
+		return m.press(key)
 	case m.hasEsc(key):
 		m.escape()
-		if key.Code != tea.KeyEnter && key.Code != tea.KeyEsc { // who tries to stop a paste must send nothing
-			key.Text, key.Mod = withoutAlt(key), key.Mod&^tea.ModAlt
-			return m.press(key)
-		}
+		m.tab().input.insert(withoutAlt(key))
 	case name == "ctrl+c" && input.text() != "":
 		m.replaceInput("")
 	case bound >= 0:
@@ -73,12 +74,23 @@ func (m *model) press(key tea.KeyPressMsg) tea.Cmd {
 }
 
 // hasEsc reports whether a key with Alt counts as Esc and that key. tmux joins the two within half a
-// second, and a stalled link does too. If both were lost, the user would publish a paste that they have
-// tried to stop, or "/msg bob" without its slash.
+// second, and a stalled link does too. The user would publish a paste that they have tried to stop.
 func (m *model) hasEsc(key tea.KeyPressMsg) bool {
-	moves := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight}, key.Code) && (m.tab().input.text() != "" || m.mode == choosing)
+	moves := slices.Contains([]rune{'b', 'f', tea.KeyLeft, tea.KeyRight}, key.Code) && m.tab().input.text() != ""
 	edits := moves || key.Code == tea.KeyBackspace // also if it is held for too long
-	return key.Mod.Contains(tea.ModAlt) && (!edits || m.mode != typing && m.mode != choosing)
+	return key.Mod.Contains(tea.ModAlt) && (key.Code == tea.KeyEsc || m.mode == confirming || m.Paste != nil && !edits)
+}
+
+// steersAfterEsc is hasEsc for keys that choose the recipient. Without them, the next text would go to
+// everyone. Other keys may really have Alt, and must not close the palette or begin a text.
+func (m *model) steersAfterEsc(key string) bool {
+	switch key {
+	case "alt+/", "alt+?":
+		return m.mode == typing || m.mode == confirming // other modes take a command themselves
+	case "ctrl+alt+g", "ctrl+alt+n", "ctrl+alt+p":
+		return true
+	}
+	return false
 }
 
 // withoutAlt returns the text that a key would have without Alt, if any.

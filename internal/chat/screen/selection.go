@@ -47,11 +47,11 @@ func (m *model) selectWith(key string) tea.Cmd {
 		return m.copy()
 	case key == "q":
 		m.resume()
-	// Or a q in "/msg bob ..." would end the selection, and the rest go to everyone.
-	case key == "/":
+	// Or a q in "/msg bob ..." would end the selection, and the rest go to everyone. Alt may be Esc: see hasEsc.
+	case key == "/", key == "alt+/":
 		m.resume()
 		m.replaceInput("/") // behind a draft, it would be no command
-	case key == "?", key == "f1":
+	case key == "?", key == "alt+?", key == "f1":
 		m.resume()
 		m.mode, m.palette = choosing, palette{}
 	}

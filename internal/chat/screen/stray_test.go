@@ -37,9 +37,9 @@ func TestHeldEnterSendsNoDraft(t *testing.T) {
 
 // tmux joins Esc and the next key. Without its slash, a private message would go to everyone.
 func TestJoinedEscIsTwoKeys(t *testing.T) {
-	for _, before := range []string{"", "<pgup>", "^y", "?", "<f2><enter>"} {
+	for _, before := range []string{"", "<pgup>", "^y", "<f2><enter>"} {
 		for next, joined := range map[string]tea.KeyPressMsg{
-			"/": {Code: '/'}, "?": {Code: '?'}, "N": {Code: 'n', Mod: tea.ModShift}, "^g": {Code: 'g', Mod: tea.ModCtrl},
+			"/": {Code: '/'}, "?": {Code: '?'}, "^g": {Code: 'g', Mod: tea.ModCtrl},
 		} {
 			got, want := online(80, 12), online(80, 12)
 			for _, m := range []*model{got, want} {
@@ -52,6 +52,28 @@ func TestJoinedEscIsTwoKeys(t *testing.T) {
 			if want.keys("<esc>" + next); got.mode != want.mode || got.Current.Partner != want.Current.Partner || got.tab().input.text() != want.tab().input.text() {
 				t.Errorf("%s, Esc and %s give\n%s\nwant\n%s", before, next, got.text(), want.text())
 			}
+		}
+	}
+}
+
+// A real key with Alt must not turn a command into a text for everyone.
+func TestAltKeepsACommand(t *testing.T) {
+	for _, c := range []struct {
+		before string
+		alt    rune
+		after  string
+	}{
+		{"draft^y", '/', "msg bob secret"},
+		{"draft^y", '?', "msg bob secret"},
+		{"?msg bob my ", 'd', "secret"},
+		{"", 'b', "/msg bob secret"},
+	} {
+		m := online(80, 12)
+		m.hear("msg", "bob", "hello")
+		m.keys(c.before)
+		m.Update(tea.KeyPressMsg{Code: c.alt, Mod: tea.ModAlt})
+		if m.keys(c.after + "<enter>"); m.Current.Partner != "bob" {
+			t.Errorf("%s and Alt+%c:\n%s", c.before, c.alt, m.text())
 		}
 	}
 }
