@@ -323,6 +323,9 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Outcome, error) {
 	share.Lock()
 	defer share.Unlock()
+	if ctx.Err() != nil { // the wait may have been long, and prepare deletes the old result
+		return Outcome{}, ctx.Err()
+	}
 	if err := prepare(job.Work); err != nil {
 		return Outcome{}, err
 	}
