@@ -312,7 +312,7 @@ func TestContinues(t *testing.T) {
 	points(1, "after a build that took too long")
 }
 
-// A teacher who notices a wrong setting and interrupts the run keeps the grades that it has not reached.
+// A teacher who notices a wrong setting and interrupts the run keeps the grades whose judges have not started.
 func TestInterruptKeepsOtherGrades(t *testing.T) {
 	opts, judges := options(t)
 	for _, name := range []string{"alice", "bob"} {
@@ -325,8 +325,8 @@ func TestInterruptKeepsOtherGrades(t *testing.T) {
 	_, _ = grade.Run(t.Context(), opts)
 	_, _ = grade.Run(ctx, wrong)
 	*judges = 0
-	if _, err := grade.Run(t.Context(), opts); err != nil || *judges != 1 {
-		t.Errorf("got %d judges, %v; want one, for alice", *judges, err)
+	if _, err := grade.Run(t.Context(), opts); err != nil || *judges != 0 {
+		t.Errorf("got %d judges, %v; want none", *judges, err)
 	}
 }
 
