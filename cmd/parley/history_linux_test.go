@@ -37,6 +37,7 @@ func TestEraseIgnoresCtrlZ(t *testing.T) {
 		return caught&(1<<(syscall.SIGTSTP-1)) != 0
 	})
 	c.press("\x1a")
+	c.shows(`\^Z`) // the terminal drops unread output when it takes this key, and that may be late
 	other.Close()
 	c.shows("Erased 0")
 }
