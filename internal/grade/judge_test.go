@@ -62,22 +62,23 @@ func TestClientCompilesAtItsStart(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("it needs a shell")
 	}
-	for took, want := range map[string]string{"20001": "[false true]", "3001": "[false]"} {
+	for took, want := range map[string]string{"20001": `[false true] {"late":true}`, "3001": "[false] {}"} {
 		t.Chdir(t.TempDir()) // the judge changes it
 		job := grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Client, Port: 1300}
 		job.Program.Run, job.Limits.Build = "echo compiling; sleep 0.2; touch built{port}", time.Hour
 		text, _ := json.Marshal(job)
 		rest, end := io.Pipe()
 		var built []bool // at each check
-		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(text), rest), io.Discard, func(_ context.Context, args []string, _ func([]string) []string) (string, error) {
+		var outcome bytes.Buffer
+		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(text), rest), &outcome, func(_ context.Context, args []string, _ func([]string) []string) (string, error) {
 			_, missing := os.Stat("built1300")
 			built = append(built, missing == nil)
 			failure := `{"results": [{"step": 1, "status": "failed", "kind": "timeout", "took_ms": ` + took + `}]}`
 			return "", os.WriteFile(args[slices.Index(args, "--json")+1], []byte(failure), 0o600)
 		})
 		end.Close()
-		if err != nil || fmt.Sprint(built) != want {
-			t.Errorf("after %s ms: built is %v, want %s; %v", took, built, want, err)
+		if got := fmt.Sprint(built, &outcome); err != nil || got != want+"\n" {
+			t.Errorf("after %s ms: got %s, want %s; %v", took, got, want, err)
 		}
 	}
 }
