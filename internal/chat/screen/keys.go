@@ -125,7 +125,8 @@ func (m *model) resume() {
 	if m.mode == copying {
 		m.tab().scroll(0)
 	}
-	m.mode, m.pasted, m.wire.held, m.wire.detailed = typing, nil, false, false
+	m.mode, m.pasted, m.typedOn = typing, nil, false
+	m.wire.held, m.wire.detailed = false, false
 }
 
 func (m *model) edit(key tea.KeyPressMsg) {
@@ -242,9 +243,15 @@ func (m *model) paste(text string) {
 	}
 }
 
-// confirm ignores letters, because the user may be typing on behind the paste.
+// confirm ignores letters, because the user may be typing on behind the paste. The Enter that ends
+// such a text is no consent either.
 func (m *model) confirm(key string) {
-	if key == "enter" {
+	switch {
+	case key != "enter":
+		m.typedOn = true
+	case m.typedOn:
+		m.typedOn, m.notice = false, m.bad.of("not sent; answer this first")
+	default:
 		m.sendLines(m.pasted)
 		m.resume()
 	}

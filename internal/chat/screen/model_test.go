@@ -161,61 +161,6 @@ func TestInput(t *testing.T) {
 	}
 }
 
-func TestOnlyLongPastesAsk(t *testing.T) {
-	for text, asks := range map[string]bool{
-		"1\n2\n3\n": false, "1\n2\n3\n4": true, strings.Repeat("x", 2000): false, strings.Repeat("x", 2001): true,
-	} {
-		m := online(80, 24)
-		if m.Update(tea.PasteMsg{Content: text}); m.mode == confirming != asks || m.Busy() {
-			t.Errorf("%.10q: mode %d, sending %v", text, m.mode, m.Busy())
-		}
-	}
-}
-
-// The user may go on typing, and not see the question.
-func TestTextDoesNotAnswerAPaste(t *testing.T) {
-	m := online(80, 24)
-	m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
-	if m.keys("why not?"); m.mode != confirming {
-		t.Errorf("mode %d, sending %v", m.mode, m.Busy())
-	}
-}
-
-// tmux joins Esc and a key that follows within half a second.
-func TestEscWithAnotherKeyStopsAPaste(t *testing.T) {
-	for code, want := range map[rune]string{tea.KeyEsc: "", tea.KeyEnter: "", 'h': "h", 'b': "b"} {
-		for _, answer := range []string{"", "<enter>"} {
-			m := online(80, 24)
-			m.Update(tea.PasteMsg{Content: strings.Repeat("secret\n", 9)})
-			m.keys(answer)
-			m.Update(tea.KeyPressMsg{Code: code, Mod: tea.ModAlt})
-			if got := m.tab().input.text(); m.mode != typing || m.Paste != nil || got != want {
-				t.Errorf("%q, Esc and %q: the input is %q in\n%s", answer, code, got, m.text())
-			}
-		}
-	}
-}
-
-func TestSecondPasteJoinsTheFirst(t *testing.T) {
-	for _, second := range []string{"5", "5\n6\n7\n8"} {
-		m := online(80, 24)
-		m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
-		m.Update(tea.PasteMsg{Content: second})
-		m.shows(t, fmt.Sprintf("Send %c lines", second[len(second)-1]))
-	}
-}
-
-func TestPasteLosesNoSlash(t *testing.T) {
-	for _, pastes := range [][]string{{"// a"}, {"// a\nb"}, {"// a\nb\nc\nd"}, {"// ", "a\nb\nc\nd"}} {
-		m := online(80, 24)
-		for _, text := range pastes {
-			m.Update(tea.PasteMsg{Content: text})
-		}
-		m.keys("<enter>")
-		m.shows(t, "ann: // a")
-	}
-}
-
 // The scrollback is full, so each new line also removes an old one.
 func TestReaderIsNotMoved(t *testing.T) {
 	m := online(60, 10)

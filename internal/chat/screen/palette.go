@@ -60,6 +60,8 @@ func (m *model) choose(key tea.KeyPressMsg) {
 		} else { // a message that begins with a question mark
 			m.tab().input.insert("?" + query)
 		}
+	case name == "alt+/", name == "alt+?": // Esc and a new command, joined by tmux
+		*p = palette{}
 	case name == "backspace" && query == "":
 		m.resume()
 	default:

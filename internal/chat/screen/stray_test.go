@@ -78,6 +78,17 @@ func TestAltKeepsACommand(t *testing.T) {
 	}
 }
 
+func TestJoinedEscDropsTheCommandInThePalette(t *testing.T) {
+	for _, key := range "/?" {
+		m := online(80, 12)
+		m.keys("?msg bob ")
+		m.Update(tea.KeyPressMsg{Code: key, Mod: tea.ModAlt})
+		if m.keys("msg carol secret<enter>"); m.Current.Partner != "carol" {
+			t.Errorf("Esc and %c:\n%s", key, m.text())
+		}
+	}
+}
+
 func TestPaletteEndsSelection(t *testing.T) {
 	m := online(80, 12)
 	m.hear("msg", "bob", "hello")
