@@ -94,14 +94,15 @@ func profiles() http.Handler {
 }
 
 // ownHost admits only requests to an address, to localhost or to a name of ours. A web page whose
-// host name was pointed at this machine is refused.
+// host name was pointed at this machine is refused. Browsers always name a host, but HAProxy's health
+// checks do not.
 func ownHost(next http.Handler, ours []web.Origin) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host
 		if h, _, err := net.SplitHostPort(host); err == nil {
 			host = h
 		}
-		if host != "localhost" && net.ParseIP(strings.Trim(host, "[]")) == nil &&
+		if r.Host != "" && host != "localhost" && net.ParseIP(strings.Trim(host, "[]")) == nil &&
 			!slices.ContainsFunc(ours, func(o web.Origin) bool { return o.HasName(r.Host) }) {
 			http.Error(w, "use the address of this machine, or allow its name with --web-origin", http.StatusForbidden)
 			return

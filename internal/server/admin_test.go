@@ -247,6 +247,28 @@ func TestAdminOversizedRequests(t *testing.T) {
 	}
 }
 
+// HAProxy's health checks use HTTP/1.0 and name no host. That opens no WebSocket.
+//
+// Rules: P-91
+func TestHealthCheckWithoutHost(t *testing.T) {
+	opts := options()
+	opts.Admin, opts.Web = ":0", "127.0.0.1:0"
+	_, addrs := start(t, opts)
+	const upgrade = "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=="
+	for _, c := range []struct{ service, request, want string }{
+		{"admin", "GET /readyz HTTP/1.0", " 200 "},
+		{"web", "GET / HTTP/1.0", " 200 "},
+		{"web", "GET / HTTP/1.0\r\nHost: evil.example", " 403 "},
+		{"web", "GET /ws HTTP/1.0" + upgrade, " 426 "},
+		{"web", "GET /ws HTTP/1.1\r\nHost:" + upgrade, " 403 "},
+	} {
+		conn := sendHTTP(t, addrs[c.service], c.request+"\r\n\r\n")
+		if status, _ := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(status, c.want) {
+			t.Errorf("%q gets %q, want%s", c.request, status, c.want)
+		}
+	}
+}
+
 // sendHTTP sends a request on a new connection, which stays open until the test ends.
 func sendHTTP(t *testing.T, address, request string) net.Conn {
 	t.Helper()

@@ -113,6 +113,9 @@ func (h *handler) ownHost(next http.Handler) http.Handler {
 }
 
 func (h *handler) isOwn(r *http.Request) bool {
+	if r.Host == "" && !r.ProtoAtLeast(1, 1) { // a health check of HAProxy; no browser, and no WebSocket
+		return true
+	}
 	host, _ := splitHost(r.Host)
 	if host == "localhost" || strings.HasSuffix(host, ".localhost") {
 		return true
