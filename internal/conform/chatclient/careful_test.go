@@ -111,15 +111,17 @@ func TestCarefulClients(t *testing.T) {
 	}
 }
 
-func TestPrivateMessageKeepsCapitals(t *testing.T) {
-	for _, question := range []string{"lowers-To: ", "lowers-Text: ", "capitalizes-To: ", "capitalizes-Text: "} {
-		programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], "careful-" + question, "{host}:{port}"}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		results := run(t, conform.Options{Programs: programs, Only: []string{"client-private"}}).Results
-		if r := results[len(results)-1]; r.Status != conform.Failed || !strings.Contains(r.Cause, "capitals") {
-			t.Errorf("%s: %s has %s: %s", question, r.Check.ID, r.Status, r.Cause)
+func TestCommandsKeepCapitals(t *testing.T) {
+	for question, check := range map[string]string{"Name: ": "client-login", "To: ": "client-private", "Text: ": "client-private"} {
+		for _, name := range []string{"careful-lowers-" + question, "careful-capitalizes-" + question} {
+			programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], name, "{host}:{port}"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			results := run(t, conform.Options{Programs: programs, Only: []string{check}}).Results
+			if r := results[len(results)-1]; r.Status != conform.Failed || !strings.Contains(r.Cause, "capitals") {
+				t.Errorf("%s: %s has %s: %s", name, r.Check.ID, r.Status, r.Cause)
+			}
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package chatclient
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -62,11 +63,14 @@ func loggingIn() []*conform.Check {
 
 func login(t *conform.ClientT) {
 	p := connected(t)
-	logIn(t, p, "loginok")
+	name := t.Name("deWitt") // any change of case shows
+	t.Choose("login", name)
+	p.Expect(sends("login " + name).Because(func(got string) string { return cmp.Or(whyEncoded(got), whyOther(got, "login ", name)) }))
+	p.Send("loginok")
 	t.Note("The client must send nothing more by itself, except queries.")
 	if line, ok := afterQueries(t, p, conform.Silence, ""); ok {
 		cause := ""
-		if sends("login " + user(t)).Is(line) {
+		if sends("login " + name).Is(line) {
 			cause = "it logs in twice"
 		}
 		t.FailBecause(cause, conform.ExtraLine, "nothing more to "+us, "%s got %s", us, conform.Quote(line+"\n"))
