@@ -302,9 +302,6 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &done) == nil && done.Key == key {
 		return done.Outcome, nil
 	}
-	for _, folder := range []string{o.Results, filepath.Dir(job.Work)} { // their pages show the old grade
-		_ = os.Remove(filepath.Join(folder, index)) // it need not exist
-	}
 	outcome, err = o.attempt(ctx, job, o.machine.RLocker())
 	if outcome.Late && o.Jobs > 1 { // the others may have taken the time that it needs to compile
 		outcome, err = o.attempt(ctx, job, o.machine)
@@ -323,8 +320,11 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Outcome, error) {
 	share.Lock()
 	defer share.Unlock()
-	if ctx.Err() != nil { // the wait may have been long, and prepare deletes the old result
+	if ctx.Err() != nil { // the wait may have been long, and the old result is still valid
 		return Outcome{}, ctx.Err()
+	}
+	for _, folder := range []string{o.Results, filepath.Dir(job.Work)} { // their pages show the old grade
+		_ = os.Remove(filepath.Join(folder, index)) // it need not exist
 	}
 	if err := prepare(job.Work); err != nil {
 		return Outcome{}, err

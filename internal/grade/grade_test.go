@@ -323,7 +323,12 @@ func TestInterruptKeepsOtherGrades(t *testing.T) {
 	wrong := opts
 	wrong.Flags, wrong.Progress = []string{"--seed", "2"}, func(grade.Progress) { interrupt() }
 	_, _ = grade.Run(t.Context(), opts)
+	page := filepath.Join(opts.Results, "alice", "index.html")
+	submit(t, filepath.Dir(page), "index.html", "the old grade")
 	_, _ = grade.Run(ctx, wrong)
+	if _, err := os.Stat(page); err != nil {
+		t.Error(err)
+	}
 	*judges = 0
 	if _, err := grade.Run(t.Context(), opts); err != nil || *judges != 0 {
 		t.Errorf("got %d judges, %v; want none", *judges, err)
