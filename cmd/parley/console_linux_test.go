@@ -14,8 +14,9 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/vt"
-	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
+
+	"parley/internal/conform/drive"
 )
 
 // console is parley in a pseudo-terminal, with an emulator that shows its screen.
@@ -38,10 +39,7 @@ func newConsole(t *testing.T, setting string, args ...string) *console {
 		return bottom > c.screen.Height()
 	})
 	c.program.Env = []string{"TERM=xterm-256color", setting}
-	var err error
-	if c.pty, err = pty.StartWithSize(c.program, &pty.Winsize{Cols: 110, Rows: 24}); err != nil {
-		t.Fatal(err)
-	}
+	c.pty = startInTerminal(t, c.program, true)
 	var copying sync.WaitGroup
 	copying.Go(func() { io.Copy(c, c.pty) })
 	copying.Go(func() { io.Copy(c.pty, c.screen) }) // answers to queries
@@ -58,6 +56,24 @@ func newConsole(t *testing.T, setting string, args ...string) *console {
 	return c
 }
 
+// startInTerminal starts a program with 110 columns and 24 rows, and returns our side of its terminal.
+// Only a controlling terminal sends signals.
+func startInTerminal(t *testing.T, program *exec.Cmd, controlling bool) *os.File {
+	t.Helper()
+	ours, theirs, err := drive.OpenTerminal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer theirs.Close()
+	unix.IoctlSetWinsize(int(ours.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Col: 110, Row: 24})
+	program.Stdin, program.Stdout, program.Stderr = theirs, theirs, theirs
+	program.SysProcAttr = &syscall.SysProcAttr{Setsid: controlling, Setctty: controlling}
+	if err := program.Start(); err != nil {
+		t.Fatal(err)
+	}
+	return ours
+}
+
 func (c *console) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,7 +87,7 @@ func (c *console) resize(columns, rows int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.screen.Resize(columns, rows)
-	pty.Setsize(c.pty, &pty.Winsize{Cols: uint16(columns), Rows: uint16(rows)})
+	unix.IoctlSetWinsize(int(c.pty.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Col: uint16(columns), Row: uint16(rows)})
 }
 
 func (c *console) await(what string, come func() bool) {

@@ -9,9 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/creack/pty"
-
 	"parley/client"
+	"parley/internal/conform/drive"
 )
 
 const (
@@ -258,7 +257,7 @@ func TestChatPlainPublishesNoDraftAtHangup(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)
 	bot := joinBot(t, address)
-	window, tty, err := pty.Open()
+	window, tty, err := drive.OpenTerminal()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/creack/pty"
+	"parley/internal/conform/drive"
 )
 
 // The shell would run whatever a command leaves in the terminal.
@@ -19,7 +19,7 @@ func TestCommandsLeaveNoPaste(t *testing.T) {
 		{"chat bob@" + address, "\xff\xfeh", "UTF-16"},
 		{"sum 127.0.0.1:1", "2+3", "connect"},
 	} {
-		keyboard, stdin, err := pty.Open()
+		keyboard, stdin, err := drive.OpenTerminal()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -43,10 +43,7 @@ func TestCommandsLeaveNoPaste(t *testing.T) {
 func TestSendFailsInTheBackground(t *testing.T) {
 	t.Parallel()
 	job := exec.CommandContext(t.Context(), "bash", "-mc", `parley send 127.0.0.1:1 & wait $!; echo "code $?"`)
-	screen, err := pty.Start(job)
-	if err != nil {
-		t.Fatal(err)
-	}
+	screen := startInTerminal(t, job, true)
 	defer screen.Close()
 	said, _ := io.ReadAll(screen) // ends with an error when the job has ended
 	if job.Wait(); !strings.Contains(string(said), "code 2") {

@@ -1,4 +1,4 @@
-//go:build unix
+//go:build linux || darwin
 
 package main
 
@@ -14,8 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/creack/pty"
-
+	"parley/internal/conform/drive"
 	"parley/internal/control"
 	"parley/internal/history"
 )
@@ -28,7 +27,7 @@ func TestHangup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "said.db")
 	jokes := filepath.Join(t.TempDir(), "jokes")
 	os.WriteFile(jokes, []byte("old"), 0o600)
-	terminal, tty, err := pty.Open()
+	terminal, tty, err := drive.OpenTerminal()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-
-	"github.com/creack/pty"
 )
 
 func TestChatNamesUnsentMessagesAtItsEnd(t *testing.T) {
@@ -54,10 +52,7 @@ func TestChatEndsWithItsTerminal(t *testing.T) {
 	defer cancel()
 	chat := exec.CommandContext(limited, "parley", "chat", address)
 	chat.Env = []string{"TERM=xterm"}
-	window, err := pty.StartWithAttrs(chat, &pty.Winsize{Cols: 80, Rows: 24}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	window := startInTerminal(t, chat, false)
 	bufio.NewReader(window).ReadString('y') // of "parley" or "everyone" in the first frame
 	window.Close()
 	if chat.Wait(); limited.Err() != nil {

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/charmbracelet/x/ansi"
-	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
 
 	"parley/client"
+	"parley/internal/conform/drive"
 )
 
 // bubbletea catches panics only in goroutines that it starts. This one is in the uplink's.
@@ -26,11 +26,17 @@ func TestPanicRestoresTerminal(t *testing.T) {
 	}
 	child := exec.Command(os.Args[0], "-test.run", t.Name(), "-test.timeout", "1m")
 	child.Env = append(os.Environ(), "CHAT_PANICS=1", "TERM=xterm")
-	terminal, err := pty.Start(child)
+	terminal, tty, err := drive.OpenTerminal()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer terminal.Close()
+	child.Stdin, child.Stdout, child.Stderr = tty, tty, tty
+	child.SysProcAttr = &unix.SysProcAttr{Setsid: true, Setctty: true}
+	if err := child.Start(); err != nil {
+		t.Fatal(err)
+	}
+	tty.Close()
 	output, _ := io.ReadAll(terminal)
 	child.Wait()
 	_, after, _ := strings.Cut(string(output), ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap)

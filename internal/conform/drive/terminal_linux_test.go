@@ -1,8 +1,13 @@
 package drive_test
 
 import (
+	"fmt"
+	"os"
+	"runtime"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"parley/internal/conform"
 	"parley/internal/conform/drive"
@@ -36,5 +41,39 @@ func TestSlowStart(t *testing.T) {
 		if r.Status != conform.Passed {
 			t.Errorf("%s: %s", r.Check.ID, r.Message)
 		}
+	}
+}
+
+// growStack uses about n KiB of the stack.
+func growStack(n int) byte {
+	var frame [1 << 10]byte
+	if n > 0 {
+		frame[n] = growStack(n - 1)
+	}
+	return frame[n/2]
+}
+
+// The garbage collector moves a stack when it shrinks it.
+func TestTerminalOpensWhileTheStackMoves(t *testing.T) {
+	open := func() *os.File {
+		ours, theirs, err := drive.OpenTerminal()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer theirs.Close()
+		if number, _ := unix.IoctlGetUint32(int(ours.Fd()), unix.TIOCGPTN); theirs.Name() != fmt.Sprint("/dev/pts/", number) {
+			t.Fatalf("the other side of terminal %d is %s", number, theirs.Name())
+		}
+		return ours
+	}
+	defer open().Close() // so that no other has the number 0
+	go func() {
+		for t.Context().Err() == nil {
+			runtime.GC()
+		}
+	}()
+	for range 2000 {
+		growStack(60)
+		open().Close()
 	}
 }

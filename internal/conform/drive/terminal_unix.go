@@ -5,7 +5,6 @@ package drive
 import (
 	"os"
 
-	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
 )
 
@@ -21,7 +20,7 @@ const HasTerminals = true
 // openConsole opens a pseudo-terminal without echo, so that the screen has only the
 // program's output.
 func openConsole() (*console, error) {
-	blocking, theirs, err := pty.Open()
+	blocking, theirs, err := OpenTerminal()
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +36,7 @@ func openConsole() (*console, error) {
 // prepare configures the terminal and returns our side as a file whose reads and writes
 // can be interrupted.
 func prepare(blocking, theirs *os.File) (*os.File, error) {
-	if err := pty.Setsize(blocking, &pty.Winsize{Rows: rows, Cols: columns}); err != nil {
+	if err := unix.IoctlSetWinsize(int(blocking.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: rows, Col: columns}); err != nil {
 		return nil, err
 	}
 	settings, err := unix.IoctlGetTermios(int(theirs.Fd()), getSettings)
