@@ -22,7 +22,7 @@ const (
 const doublePress = 750 * time.Millisecond
 
 // pressOnce is press without a stray Enter. An Enter can lead from a command or the palette to a
-// waiting draft. If the user presses it twice, that must not send the draft.
+// waiting draft or paste. If the user presses it twice, that must not send either.
 func (m *model) pressOnce(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	isEnter := key.String() == "enter"
 	if isEnter && now.Sub(m.reachedDraft) < doublePress {
@@ -33,7 +33,8 @@ func (m *model) pressOnce(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	shown, mode := m.Current, m.mode
 	cmd := m.press(key)
 	m.reachedDraft = time.Time{}
-	if isEnter && (m.Current != shown || m.mode != mode) && m.tab().input.text() != "" {
+	atDraft := (m.Current != shown || m.mode != mode) && m.tab().input.text() != ""
+	if isEnter && (atDraft || m.mode == confirming) {
 		m.reachedDraft = now
 	}
 	return cmd
@@ -87,7 +88,7 @@ func (m *model) steersAfterEsc(key string) bool {
 	switch key {
 	case "alt+/", "alt+?":
 		return m.mode == typing || m.mode == confirming // other modes take a command themselves
-	case "ctrl+alt+g", "ctrl+alt+n", "ctrl+alt+p":
+	case "ctrl+alt+f", "ctrl+alt+g", "ctrl+alt+n", "ctrl+alt+p", "alt+f1":
 		return true
 	}
 	return false

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 )
@@ -21,14 +23,16 @@ func TestOnlyLongPastesAsk(t *testing.T) {
 
 // The user may go on typing, and not see the question.
 func TestTextDoesNotAnswerAPaste(t *testing.T) {
-	for _, typed := range []string{"why not?", "/msg bob", "^u", "one<enter>two"} {
-		m := online(80, 24)
-		m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
-		m.keys(typed + "<enter>")
-		m.shows(t, "(?s)Send 4 lines.*not sent")
-		if m.keys("<enter>"); !m.Busy() {
-			t.Errorf("after %s, Enter alone does not send", typed)
-		}
+	for _, typed := range []string{"why not?", "/msg bob", "^u", "one<enter>two", "twice<enter>"} {
+		synctest.Test(t, func(t *testing.T) {
+			m := online(80, 24)
+			m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
+			m.keys(typed + "<enter>")
+			m.shows(t, "(?s)Send 4 lines.*not sent")
+			if m.pressOnce(enterKey, time.Now().Add(doublePress)); !m.Busy() {
+				t.Errorf("after %s, a later Enter does not send", typed)
+			}
+		})
 	}
 }
 

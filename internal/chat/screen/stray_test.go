@@ -39,7 +39,7 @@ func TestHeldEnterSendsNoDraft(t *testing.T) {
 func TestJoinedEscIsTwoKeys(t *testing.T) {
 	for _, before := range []string{"", "<pgup>", "^y", "<f2><enter>"} {
 		for next, joined := range map[string]tea.KeyPressMsg{
-			"/": {Code: '/'}, "?": {Code: '?'}, "^g": {Code: 'g', Mod: tea.ModCtrl},
+			"/": {Code: '/'}, "?": {Code: '?'}, "^g": {Code: 'g', Mod: tea.ModCtrl}, "^f": {Code: 'f', Mod: tea.ModCtrl},
 		} {
 			got, want := online(80, 12), online(80, 12)
 			for _, m := range []*model{got, want} {
@@ -65,6 +65,8 @@ func TestAltKeepsACommand(t *testing.T) {
 	}{
 		{"draft^y", '/', "msg bob secret"},
 		{"draft^y", '?', "msg bob secret"},
+		{"", tea.KeyF1, "msg bob secret"},
+		{"draft^y", tea.KeyF1, "msg bob secret"},
 		{"?msg bob my ", 'd', "secret"},
 		{"", 'b', "/msg bob secret"},
 	} {
