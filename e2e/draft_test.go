@@ -95,6 +95,15 @@ func TestTypingAfterClose(t *testing.T) {
 	}
 }
 
+// On the button, a space would open the dialog again, and the next word would become the user's name.
+func TestTypingAfterCancelledLogin(t *testing.T) {
+	tb := serve(t).open(1280, 800)
+	tb.click("#show-login")
+	tb.wait(`document.activeElement.id === "login-name"`)
+	tb.click("#login-cancel")
+	tb.wait(`document.activeElement.id === "text"`)
+}
+
 // enter presses Enter in one event, so that the page can cancel it.
 func enter(held bool) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {

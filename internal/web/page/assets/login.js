@@ -13,11 +13,13 @@ export class LoginView {
   #session;
   #chat;
   #done;
+  /** After a click, the user may type on. With the keyboard, they expect the focus where it was. */
+  #clicked = false;
 
   /**
    * @param {Session} session
    * @param {Chat} chat
-   * @param {() => void} done is called after a login
+   * @param {() => void} done focuses the draft
    */
   constructor(session, chat, done) {
     this.#done = done;
@@ -25,6 +27,9 @@ export class LoginView {
     this.#chat = chat;
     this.#show.addEventListener("click", () => this.open());
     byId("login-cancel").addEventListener("click", () => this.#dialog.close());
+    this.#dialog.addEventListener("close", () => {
+      if (this.#clicked) done();
+    });
     byId("login-form", HTMLFormElement).addEventListener("submit", (event) => {
       event.preventDefault();
       this.#logIn(this.#name.value.trim());
@@ -32,6 +37,7 @@ export class LoginView {
   }
 
   open() {
+    this.#clicked = !document.activeElement?.matches(":focus-visible");
     this.#name.value = this.#session.wanted || local.get("name");
     write(this.#error, "");
     this.#dialog.showModal();
@@ -45,6 +51,7 @@ export class LoginView {
     if (why) return this.#name.select();
     local.set("name", name);
     tab.set("name", name); // each tab is a user with its own name
+    this.#clicked = false; // the event comes later, when the focus may have moved on
     this.#dialog.close();
     this.#done();
   }
