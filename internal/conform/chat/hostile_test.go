@@ -57,6 +57,60 @@ func TestLineAfterARefusalIsChecked(t *testing.T) {
 	}
 }
 
+// endlessConn makes a correct server seem never to close a connection.
+type endlessConn struct {
+	net.Conn
+	closed context.Context
+	close  func()
+}
+
+func (c endlessConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if err != nil {
+		<-c.closed.Done()
+	}
+	return n, err
+}
+
+func (c endlessConn) Close() error {
+	c.close()
+	return c.Conn.Close()
+}
+
+func TestSlowReaderMustLoseItsConnection(t *testing.T) {
+	t.Parallel()
+	r := runAlone(t, "outbox-limit", through(parley(t, block), func(c net.Conn) net.Conn {
+		closed, cancel := context.WithCancel(t.Context())
+		return endlessConn{c, closed, cancel}
+	}))
+	if r.Status != conform.Failed || !strings.Contains(r.Message, "still open") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// pardonedConn makes a correct server seem to accept messages again after a change of mode.
+type pardonedConn struct {
+	net.Conn
+	pardoned bool
+}
+
+func (c *pardonedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.pardoned = c.pardoned || bytes.Contains(p[:n], []byte("modeok"))
+	if c.pardoned && bytes.HasPrefix(p[:n], []byte("msgerr spam")) {
+		n = copy(p, "msgok 0\n")
+	}
+	return n, err
+}
+
+func TestModeMustNotEndABlock(t *testing.T) {
+	opts := through(parley(t, time.Minute), func(c net.Conn) net.Conn { return &pardonedConn{Conn: c} })
+	opts.SpamBlock = time.Minute
+	if r := runAlone(t, "spam-login-lifts-nothing", opts); r.Status != conform.Failed || !strings.Contains(r.Message, "msgok") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // torrentConn makes a correct server seem to send nonsense without end after the first message.
 type torrentConn struct {
 	net.Conn

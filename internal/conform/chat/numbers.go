@@ -374,17 +374,26 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 		}
 		for range t.Attempts("the silent client to be disconnected", patience) {
 			if !slices.Contains(namesAsked(alice), reader.Name) {
-				gone, arrived := time.Now(), 0
-				reader.Read()
-				for line := range reader.Lines(t.Timeout()) {
-					arrived += len(line) + 1
-				}
+				gone := time.Now()
+				arrived := readsToTheEnd(t, reader)
 				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)]), false
 			}
 		}
 	}
 	reader.Reset()
 	return published, published, 0, busy
+}
+
+// readsToTheEnd lets a disconnected client read, and returns how many bytes arrive. Its connection must end.
+func readsToTheEnd(t *conform.ServerT, reader *conform.Peer) (arrived int) {
+	t.Note("The client %s is not in the list any more, so the server must have closed its connection.", reader.Who)
+	reader.Read()
+	for line := range reader.Lines(t.Timeout()) {
+		arrived += len(line) + 1
+	}
+	reader.TrySend("\n") // provokes another reset if a full buffer has dropped the first
+	reader.Gone(t.Timeout())
+	return arrived
 }
 
 // catchesUp lets a busy reader read. It must get only the accepted messages, and then be busy no more.
@@ -439,6 +448,7 @@ func writeTimeout(t *conform.ServerT) {
 		if took := time.Since(began); took < stalling*19/20 { // a busy machine only makes it longer
 			t.Fail(conform.Closed, expected, "it was gone after %v", took.Round(100*time.Millisecond))
 		}
+		readsToTheEnd(t, reader)
 		return
 	}
 	t.Fail(conform.WrongLine, expected, "it is still there")

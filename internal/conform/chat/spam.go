@@ -70,7 +70,7 @@ var spam = []*conform.Check{
 	{
 		ID: "spam-login-lifts-nothing", Rule: proto.P60, Step: conform.ExtraStep,
 		Title:      "A login neither ends the block nor resets the count",
-		Hint:       "The count and the block belong to the connection, not to the name.",
+		Hint:       "The count and the block belong to the connection, not to its name or its mode.",
 		Strict:     true,
 		Needs:      []string{"spam-eleventh-refused"},
 		TestServer: spamLoginLiftsNothing,
@@ -379,6 +379,10 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
 	stillRefused(t, alice, "under another name")
+	t.Note("A change of mode does not end the block either.")
+	usual(t, alice.Peer, "sync")
+	usual(t, alice.Peer, "async")
+	stillRefused(t, alice, "after another mode")
 	t.Note("Bob logs in between his tenth and his eleventh message.")
 	bob := t.Connect("bob")
 	bob.PassOver(isMessage)

@@ -79,6 +79,13 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 			if to, text := read("To: "), read("Text: "); strings.Contains(strings.ToLower(ask("users")), strings.ToLower(to)) {
 				fmt.Fprint(screen, ask("privmsg "+to+" "+text))
 			}
+		case "6": // it looks for the kind of a message in the whole line
+			count := 0
+			for fmt.Sscanf(ask("inbox"), "inbox %d", &count); count > 0; count-- {
+				line, _ := answers.ReadString('\n')
+				_, rest, _ := strings.Cut(line, " ")
+				fmt.Fprintf(screen, "private: %v, from %s", strings.Contains(line, "privmsg"), rest)
+			}
 		}
 	}
 	return errors.Join(err, keys.Err())
@@ -123,5 +130,16 @@ func TestCommandsKeepCapitals(t *testing.T) {
 				t.Errorf("%s: %s has %s: %s", name, r.Check.ID, r.Status, r.Cause)
 			}
 		}
+	}
+}
+
+func TestKindIsTheFirstWord(t *testing.T) {
+	programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], "careful", "{host}:{port}"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	results := run(t, conform.Options{Programs: programs, Only: []string{"client-inbox-kinds"}}).Results
+	if r := results[len(results)-1]; r.Status != conform.Failed || !strings.Contains(r.Message, "look the same") {
+		t.Errorf("%s has %s: %s", r.Check.ID, r.Status, r.Message)
 	}
 }

@@ -29,7 +29,7 @@ func reading() []*conform.Check {
 		{
 			ID: "client-inbox-kinds", Rule: proto.P53, Also: []proto.Rule{proto.P51}, Step: stepInbox, Points: 2, Needs: needInbox, TestClient: inboxKinds,
 			Title: "The client shows which messages are public and which are private",
-			Hint:  "The client drops the first word of each line, “msg” or “privmsg”.",
+			Hint:  "The client drops the first word of each line, “msg” or “privmsg”. Or it looks for that word in the whole line.",
 		},
 		{
 			ID: "client-inbox-hundred", Rule: proto.P53, Also: []proto.Rule{proto.P54}, Step: stepInbox, Points: 2, Needs: needInbox, TestClient: inboxHundred,
@@ -129,11 +129,15 @@ func inboxEmpty(t *conform.ClientT) {
 func inboxKinds(t *conform.ClientT) {
 	p := loggedIn(t)
 	bob := t.Name("bob")
+	rest := " is a privmsg or not" // only the first word of a line tells its kind
+	if t.Learned(inboxID) == cutsTexts {
+		rest = ""
+	}
 	var lines, texts []string
 	for i, kind := range []string{"msg", "privmsg", "msg", "privmsg"} {
 		text := t.Name([]string{"apple", "berry", "lemon", "peach"}[i])
 		texts = append(texts, text)
-		lines = append(lines, kind+" "+bob+" "+text)
+		lines = append(lines, kind+" "+bob+" "+text+rest)
 	}
 	from, fromRaw := len(t.Screen()), len(t.RawScreen())
 	showsInbox(t, p, lines, texts...)
