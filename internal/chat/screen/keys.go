@@ -88,8 +88,10 @@ func (m *model) steersAfterEsc(key string) bool {
 	switch key {
 	case "alt+/", "alt+?":
 		return m.mode == typing || m.mode == confirming // other modes take a command themselves
-	case "ctrl+alt+f", "ctrl+alt+g", "ctrl+alt+n", "ctrl+alt+p", "alt+f1":
+	case "ctrl+alt+f", "ctrl+alt+g", "ctrl+alt+n", "ctrl+alt+p":
 		return true
+	case "alt+f1":
+		return m.mode != choosing
 	}
 	return false
 }
@@ -224,7 +226,7 @@ func (m *model) paste(text string) {
 		return
 	}
 	if m.mode == confirming {
-		m.pasted = append(m.pasted, lines...)
+		m.pasted, m.typedOn = append(m.pasted, lines...), true
 		return
 	}
 	m.resume()

@@ -40,7 +40,7 @@ type model struct {
 	wire    wire
 	palette palette
 	pasted  []string // lines that wait for the user's consent
-	typedOn bool     // the user has pressed keys that do not answer that question
+	typedOn bool     // the user has typed or pasted instead of answering
 	notice  string   // styled; it stays until the next key
 
 	reachedDraft time.Time // when the last key, an Enter, led to a draft; see pressOnce

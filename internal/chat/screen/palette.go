@@ -55,13 +55,18 @@ func (m *model) choose(key tea.KeyPressMsg) {
 		p.chosen++
 	case name == "enter", name == "?" && query == "":
 		found, args := m.matches(query)
+		if len(found) == 0 && chat.IsCommand(query) { // as a draft, it could go to everyone
+			m.notice = m.bad.of("no such command")
+			return
+		}
 		if m.resume(); name == "enter" && len(found) > 0 {
 			m.invoke(found[p.index(len(found))], args)
 		} else { // a message that begins with a question mark
 			m.tab().input.insert("?" + query)
 		}
-	case name == "alt+/", name == "alt+?": // Esc and a new command, joined by tmux
+	case name == "alt+/", name == "alt+?", name == "alt+f1": // Esc and a new command, joined by tmux
 		*p = palette{}
+		p.query.set("/")
 	case name == "backspace" && query == "":
 		m.resume()
 	default:

@@ -56,6 +56,7 @@ func TestSecondPasteJoinsTheFirst(t *testing.T) {
 		m := online(80, 24)
 		m.Update(tea.PasteMsg{Content: "1\n2\n3\n4"})
 		m.Update(tea.PasteMsg{Content: second})
+		m.keys("<enter>") // the user may not have seen the question about the first
 		m.shows(t, fmt.Sprintf("Send %c lines", second[len(second)-1]))
 	}
 }

@@ -91,6 +91,17 @@ func TestJoinedEscDropsTheCommandInThePalette(t *testing.T) {
 	}
 }
 
+// If the key really had Alt, the rest of the private text must not become a draft for everyone.
+func TestRestOfACommandStaysInThePalette(t *testing.T) {
+	for _, key := range []rune{'/', '?', tea.KeyF1} {
+		m := online(80, 12)
+		m.keys("?msg bob ")
+		m.Update(tea.KeyPressMsg{Code: key, Mod: tea.ModAlt})
+		m.keys("my secret<enter>")
+		m.shows(t, "find a command › /my secret")
+	}
+}
+
 func TestPaletteEndsSelection(t *testing.T) {
 	m := online(80, 12)
 	m.hear("msg", "bob", "hello")
