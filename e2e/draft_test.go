@@ -102,6 +102,11 @@ func TestTypingAfterCancelledLogin(t *testing.T) {
 	tb.wait(`document.activeElement.id === "login-name"`)
 	tb.click("#login-cancel")
 	tb.wait(`document.activeElement.id === "text"`)
+	tb.do(chromedp.EmulateViewport(400, 700))
+	tb.click(`#switcher [data-view="people"]`) // hides the draft
+	tb.click("#show-login")
+	tb.click("#login-cancel")
+	tb.wait(`document.activeElement === document.body`)
 }
 
 // enter presses Enter in one event, so that the page can cancel it.

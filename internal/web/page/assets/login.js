@@ -26,9 +26,14 @@ export class LoginView {
     this.#session = session;
     this.#chat = chat;
     this.#show.addEventListener("click", () => this.open());
-    byId("login-cancel").addEventListener("click", () => this.#dialog.close());
+    byId("login-cancel").addEventListener("click", (event) => {
+      this.#clicked ||= event.detail > 0;
+      this.#dialog.close();
+    });
     this.#dialog.addEventListener("close", () => {
-      if (this.#clicked) done();
+      if (!this.#clicked) return;
+      /** @type {HTMLElement | null} */ (document.activeElement)?.blur(); // a narrow window may hide the draft
+      done();
     });
     byId("login-form", HTMLFormElement).addEventListener("submit", (event) => {
       event.preventDefault();
