@@ -57,6 +57,38 @@ func TestLineAfterARefusalIsChecked(t *testing.T) {
 	}
 }
 
+// hauntingConn makes a correct server seem to keep a browser in its list after it has refused it.
+type hauntingConn struct {
+	net.Conn
+	refused atomic.Bool
+}
+
+func (c *hauntingConn) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(" HTTP/1.1")) {
+		c.refused.Store(true)
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+func (c *hauntingConn) Close() error {
+	if c.refused.Load() {
+		return c.SetDeadline(time.Now())
+	}
+	return c.Conn.Close()
+}
+
+func TestRefusedBrowserMustLeaveTheList(t *testing.T) {
+	t.Parallel()
+	r := runAlone(t, "users-gone-without-a-line", through(parley(t, block), func(c net.Conn) net.Conn {
+		t.Cleanup(func() { _ = c.Close() })
+		return &hauntingConn{Conn: c}
+	}))
+	if r.Status != conform.Failed || !strings.Contains(r.Message, "still there") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // endlessConn makes a correct server seem never to close a connection.
 type endlessConn struct {
 	net.Conn

@@ -59,8 +59,8 @@ var lists = []*conform.Check{
 	},
 	{
 		ID: "users-gone-without-a-line", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Last, Step: leavesFrom, Points: 1, Strict: true,
-		Title:      "`users` no longer lists a client that has left without a login or any other line",
-		Hint:       "Remove every client whose stream has ended, whether it has logged in or not.",
+		Title:      "`users` no longer lists a client that has left without a login or any other command",
+		Hint:       "Remove every client whose stream has ended, whether it has logged in or not. Also do that if the server ends it.",
 		Needs:      []string{"users-gone-after-close", "users-gone-after-reset", "users-anonymous", "member-before-speaking"},
 		TestServer: usersGoneWithoutALine,
 	},
@@ -200,6 +200,12 @@ func usersGoneWithoutALine(t *conform.ServerT) {
 	alice := member(t, "alice")
 	alice.PassOver(isMessage)
 	leavesWithoutALine(t, alice, "bob", (*conform.Peer).Close)
+	t.Note("The next client is a browser, so the server may end the connection first (P-17).")
+	leavesWithoutALine(t, alice, "robert", func(p *conform.Peer) {
+		p.TrySend("GET / HTTP/1.1\r\n")
+		p.Line(conform.Silence) // browser-refused covers the answer
+		p.Leave()
+	})
 	t.Note("The next client resets its connection.")
 	leavesWithoutALine(t, alice, "bobby", (*conform.Peer).Reset)
 }
