@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -36,6 +37,21 @@ func TestSelfSigned(t *testing.T) {
 	tb := blank(t, 1280, 800)
 	tb.do(chromedp.Navigate("https://" + s.pages + "/"))
 	tb.waitState("anonymous")
+}
+
+// Notepad and PowerShell may begin a file with that mark.
+func TestCertificateWithByteOrderMark(t *testing.T) {
+	dir, address := withCertificate(t), "127.0.0.1:"+freePort(t)
+	marked := func(name string) string {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		must(t, err)
+		return write(t, dir, name, "\ufeff"+string(text))
+	}
+	certificate := marked("chat.pem")
+	serve(t, "--tls-cert", certificate, "--tls-key", marked("chat.pem.key"), "--tls-listen", address)
+	if screen := menuLogin("alice", "--tls-ca", certificate, address); !strings.Contains(screen, "loginok") {
+		t.Error(screen)
+	}
 }
 
 // authority starts Pebble, the test server of Let's Encrypt. It sends its challenges to port

@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"parley/internal/access"
 	"parley/internal/menu"
 	"parley/internal/terminal"
 )
@@ -89,7 +89,7 @@ func clientTLS(secure bool, ca string) (*tls.Config, error) {
 	if digits, ok := strings.CutPrefix(ca, fingerprintPrefix); ok {
 		return pinnedTLS(digits)
 	}
-	text, err := os.ReadFile(ca)
+	text, err := access.ReadText(ca)
 	if err != nil {
 		return nil, usagef("--tls-ca: %w", err)
 	}

@@ -140,7 +140,7 @@ func (all Bans) Without(t Target) Bans {
 // OpenBans returns the bans in a file. It creates a missing file, so that a wrong path shows
 // before the first ban.
 func OpenBans(file string) (all Bans, err error) {
-	text, err := readText(file)
+	text, err := ReadText(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, Bans{}.Save(file)
 	}

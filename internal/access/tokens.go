@@ -15,7 +15,7 @@ var tokenForm = regexp.MustCompile(`^[!-~]{16,256}$`)
 // lines and lines that begin with # do not count. Errors do not quote the file.
 func ReadTokens(file string) (tokens []string, err error) {
 	const advice = "make one with: openssl rand -hex 16"
-	text, err := readText(file)
+	text, err := ReadText(file)
 	if err != nil {
 		return nil, err
 	}
@@ -34,8 +34,8 @@ func ReadTokens(file string) (tokens []string, err error) {
 	return tokens, nil
 }
 
-// readText reads a file without the byte order mark that Notepad may add.
-func readText(file string) ([]byte, error) {
+// ReadText reads a file without the byte order mark that Notepad may add.
+func ReadText(file string) ([]byte, error) {
 	text, err := os.ReadFile(file)
 	return bytes.TrimPrefix(text, []byte("\ufeff")), err
 }

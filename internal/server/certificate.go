@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/tls"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"parley/internal/access"
 	"parley/internal/blocking"
 	"parley/internal/wire"
 )
@@ -82,8 +84,10 @@ func (c *certificate) config() *tls.Config {
 }
 
 func (c *certificate) load() error {
-	pair, err := tls.LoadX509KeyPair(c.certFile, c.keyFile)
-	if err != nil {
+	chain, chainErr := access.ReadText(c.certFile)
+	key, keyErr := access.ReadText(c.keyFile)
+	pair, err := tls.X509KeyPair(chain, key)
+	if err := cmp.Or(chainErr, keyErr, err); err != nil {
 		return fmt.Errorf("%s and %s: %w", c.certFile, c.keyFile, err)
 	}
 	if now := time.Now(); now.After(pair.Leaf.NotAfter) {
