@@ -130,13 +130,13 @@ func (c *Conn) readLine(most int) bool {
 	if !c.read(most) {
 		return false
 	}
-	for got := most; c.unfinished >= got && got <= longLine && c.read(most); {
+	for got := most; c.unfinished >= got && got <= longLine && len(c.peer.Waiting()) == 0 && c.read(most); {
 		got += most
 	}
 	return true
 }
 
-// read handles the result of one read of at most so many bytes, or lines that had to wait.
+// read handles one read of at most so many bytes, or about as many of the lines that had to wait.
 // It reports whether there was input.
 func (c *Conn) read(most int) bool {
 	if c.closed || !c.peer.Reads() {
@@ -144,7 +144,7 @@ func (c *Conn) read(most int) bool {
 	}
 	now := c.loop.now
 	if lines := len(c.peer.Waiting()); lines > 0 {
-		c.peer.Proceed(now)
+		c.peer.TakeTurn(now, most)
 		c.loop.input += lines - len(c.peer.Waiting())
 		c.queue()
 		return true

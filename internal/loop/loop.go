@@ -44,7 +44,7 @@ type Peer interface {
 	Reads() bool
 	WaitsToAnswer() bool
 	Waiting() []byte
-	Proceed(now time.Time)
+	TakeTurn(now time.Time, share int)
 	Closing()
 	Closed()
 }

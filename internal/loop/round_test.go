@@ -43,7 +43,7 @@ func (*speaker) Queued() int       { return 0 }
 func (*speaker) Spoken() int       { return 0 }
 func (s *speaker) Waiting() []byte { return s.line }
 
-func (s *speaker) Proceed(time.Time) {
+func (s *speaker) TakeTurn(time.Time, int) {
 	s.line = nil
 	s.publish()
 }

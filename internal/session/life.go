@@ -44,7 +44,7 @@ type Handler interface {
 	// Handle handles the next line, or the error that stands for it. If it returns
 	// false it has sent a request, and gets the same line again after the reply.
 	Handle(now time.Time, line []byte, err error) bool
-	// Pause is called when all lines received so far are handled.
+	// Pause is called when all lines of a read or a turn are handled.
 	Pause(now time.Time)
 	// Depart is called once, when the last line has taken effect (P-10). If it returns
 	// false, [Life.Departed] follows, and the peer sees EOF only after that.
@@ -264,7 +264,7 @@ func (l *Life) Wrote(now time.Time, n int) {
 	l.account()
 }
 
-// resume continues after Asking or Full. [Life.Proceed] handles the lines that had to
+// resume continues after Asking or Full. [Life.TakeTurn] handles the lines that had to
 // wait.
 func (l *Life) resume(now time.Time) {
 	switch {
@@ -289,60 +289,8 @@ func (l *Life) Delivered() int { return l.delivered }
 // Spoken returns the bytes of all public messages from the peer so far, with their stamps.
 func (l *Life) Spoken() int { return l.spoken }
 
-// Deadline returns the time for the next call of [Life.Timeout]; zero is never.
-func (l *Life) Deadline() time.Time {
-	at, _ := l.due()
-	return at
-}
-
-// due returns when the session ends if nothing else happens, and the reason.
-func (l *Life) due() (at time.Time, r Reason) {
-	switch {
-	case l.state == Lingering:
-		return l.since.Add(linger), Left
-	case l.state == Gone:
-		return at, r
-	case l.broken:
-		return l.since.Add(l.grace()), Lost
-	case l.locked && l.state < Draining:
-		at, r = l.since.Add(tokenTime), NoToken
-	case l.state == Open && l.limits.IdleTimeout > 0:
-		at, r = l.since.Add(l.limits.IdleTimeout), Idle
-	}
-	if !l.wrote.IsZero() && l.limits.WriteTimeout > 0 && (l.expelled || !l.limits.Patient) {
-		if w := l.wrote.Add(l.limits.WriteTimeout); at.IsZero() || w.Before(at) {
-			at, r = w, SlowReader
-		}
-	}
-	return at, r
-}
-
-// grace returns how long a session lives on after sending has failed.
-func (l *Life) grace() time.Duration {
-	endInReach := l.eof || l.ends && l.Reads() // else the peer may still be sending
-	if endInReach && !l.leaving && !l.hurried {
-		return lastLines
-	}
-	return lastWords
-}
-
-// Timeout ends the session if a timeout has passed.
-func (l *Life) Timeout(now time.Time) {
-	switch at, r := l.due(); {
-	case at.IsZero() || now.Before(at):
-	case r == SlowReader:
-		l.Disconnect(now)
-	case r == NoToken:
-		l.Expel(now, r, proto.CmdTokenRequired)
-	case r == Idle:
-		l.Drain(now, Idle)
-	default:
-		l.Kill(r)
-	}
-}
-
 // Waiting returns lines that had to wait in Asking or Full and can be handled now. The
-// driver calls [Life.Proceed] before it reads again. If many peers have such lines, the
+// driver calls [Life.TakeTurn] before it reads again. If many peers have such lines, the
 // driver writes to others in between (P-71).
 func (l *Life) Waiting() []byte {
 	if l.state != Open {
@@ -352,8 +300,18 @@ func (l *Life) Waiting() []byte {
 }
 
 // Proceed handles received lines until one has to wait.
-func (l *Life) Proceed(now time.Time) {
-	for l.state == Open {
+func (l *Life) Proceed(now time.Time) { l.proceed(now, 0) }
+
+// TakeTurn is [Life.Proceed] for the lines that begin within the next share bytes. Otherwise a peer
+// could save up lines, and get a longer turn than those whose lines are in the network (P-71).
+func (l *Life) TakeTurn(now time.Time, share int) {
+	l.listen(now) // the driver does not read meanwhile
+	l.proceed(now, max(len(l.lines.Rest())-share, 0))
+}
+
+// proceed also stops if at most rest bytes are left.
+func (l *Life) proceed(now time.Time, rest int) {
+	for l.state == Open && len(l.lines.Rest()) > rest {
 		if l.out.waiting > backlog && l.lines.HasLine() {
 			l.full(now)
 			break
@@ -377,7 +335,7 @@ func (l *Life) Proceed(now time.Time) {
 	}
 	l.flush()
 	switch {
-	case l.state == Open && (l.eof || l.stopping):
+	case l.state == Open && len(l.lines.Rest()) == 0 && (l.eof || l.stopping):
 		l.Drain(now, Left)
 	case l.state < Draining:
 		l.lines.Keep() // the memory belongs to the driver

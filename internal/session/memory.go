@@ -104,7 +104,7 @@ func (l *Life) alone() (inbox, waiting int) {
 }
 
 func (l *Life) linesWait() bool {
-	return l.state == Full || l.state == Asking && len(l.lines.Rest()) > 0
+	return l.state == Full || l.state <= Asking && len(l.lines.Rest()) > 0
 }
 
 // maxSending is the most memory for copies of the output in one write. All connections that make

@@ -175,7 +175,7 @@ func (p *peer) deliver(n int) bool {
 		return false
 	}
 	if len(p.Waiting()) > 0 {
-		p.Proceed(p.world.now)
+		p.TakeTurn(p.world.now, n)
 		p.world.note()
 		return true
 	}
