@@ -109,6 +109,13 @@ func TestTypingAfterCancelledLogin(t *testing.T) {
 	tb.wait(`document.activeElement === document.body`)
 }
 
+func TestTypingAfterSearch(t *testing.T) {
+	tb := serve(t).open(1280, 800)
+	tb.click("#show-search")
+	tb.click("#search .choices button")
+	tb.wait(`document.activeElement.id === "text"`)
+}
+
 // enter presses Enter in one event, so that the page can cancel it.
 func enter(held bool) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {

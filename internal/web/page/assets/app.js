@@ -50,7 +50,7 @@ const compose = new ComposeView(chat, {
   },
   resized: () => log.checkHeight(),
 });
-new SearchView((words) => session.search(words));
+new SearchView((words) => session.search(words), focusText);
 new Notifier(chat, session, open);
 
 /** Opens a conversation. @param {string} name */

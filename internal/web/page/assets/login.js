@@ -1,4 +1,5 @@
 // The login button and its dialog.
+import { Dialog } from "./dialog.js";
 import { byId, write } from "./dom.js";
 import { local, tab } from "./store.js";
 
@@ -7,14 +8,11 @@ import { local, tab } from "./store.js";
 
 export class LoginView {
   #show = byId("show-login");
-  #dialog = byId("login", HTMLDialogElement);
   #name = byId("login-name", HTMLInputElement);
   #error = byId("login-error");
+  #dialog;
   #session;
   #chat;
-  #done;
-  /** After a click, the user may type on. With the keyboard, they expect the focus where it was. */
-  #clicked = false;
 
   /**
    * @param {Session} session
@@ -22,30 +20,22 @@ export class LoginView {
    * @param {() => void} done focuses the draft
    */
   constructor(session, chat, done) {
-    this.#done = done;
+    this.#dialog = new Dialog("login", done);
     this.#session = session;
     this.#chat = chat;
-    this.#show.addEventListener("click", () => this.open());
-    byId("login-cancel").addEventListener("click", (event) => {
-      this.#clicked ||= event.detail > 0;
-      this.#dialog.close();
-    });
-    this.#dialog.addEventListener("close", () => {
-      if (!this.#clicked) return;
-      /** @type {HTMLElement | null} */ (document.activeElement)?.blur(); // a narrow window may hide the draft
-      done();
-    });
+    this.#show.addEventListener("click", (event) => this.open(event));
+    byId("login-cancel").addEventListener("click", () => this.#dialog.cancel());
     byId("login-form", HTMLFormElement).addEventListener("submit", (event) => {
       event.preventDefault();
       this.#logIn(this.#name.value.trim());
     });
   }
 
-  open() {
-    this.#clicked = !document.activeElement?.matches(":focus-visible");
+  /** @param {MouseEvent} [event] */
+  open(event) {
     this.#name.value = this.#session.wanted || local.get("name");
     write(this.#error, "");
-    this.#dialog.showModal();
+    this.#dialog.open(event);
     this.#name.select();
   }
 
@@ -56,9 +46,7 @@ export class LoginView {
     if (why) return this.#name.select();
     local.set("name", name);
     tab.set("name", name); // each tab is a user with its own name
-    this.#clicked = false; // the event comes later, when the focus may have moved on
-    this.#dialog.close();
-    this.#done();
+    this.#dialog.finish();
   }
 
   draw() {

@@ -1,4 +1,5 @@
 // The search dialog.
+import { Dialog } from "./dialog.js";
 import { byId, el, write } from "./dom.js";
 import { messageTexts, sender } from "./log.js";
 import { plural } from "./protocol.js";
@@ -10,10 +11,14 @@ export class SearchView {
   #list = byId("search-list");
   #status = byId("search-status");
 
-  /** @param {(words: string) => Promise<Line[]>} search */
-  constructor(search) {
+  /**
+   * @param {(words: string) => Promise<Line[]>} search
+   * @param {() => void} done focuses the draft
+   */
+  constructor(search, done) {
+    const dialog = new Dialog("search", done);
     const words = byId("search-words", HTMLInputElement);
-    byId("show-search").addEventListener("click", () => byId("search", HTMLDialogElement).showModal());
+    byId("show-search").addEventListener("click", (event) => dialog.open(event));
     byId("search-form").addEventListener("submit", async (event) => {
       event.preventDefault();
       if (!words.value.trim()) return;
