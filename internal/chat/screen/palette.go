@@ -67,6 +67,7 @@ func (m *model) choose(key tea.KeyPressMsg) {
 	case name == "alt+/", name == "alt+?", name == "alt+f1": // Esc and a new command, joined by tmux
 		*p = palette{}
 		p.query.set("/")
+	case name == "/" && query == "/": // the case above has typed it already
 	case name == "backspace" && query == "":
 		m.resume()
 	default:

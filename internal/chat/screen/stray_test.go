@@ -82,11 +82,13 @@ func TestAltKeepsACommand(t *testing.T) {
 
 func TestJoinedEscDropsTheCommandInThePalette(t *testing.T) {
 	for _, key := range "/?" {
-		m := online(80, 12)
-		m.keys("?msg bob ")
-		m.Update(tea.KeyPressMsg{Code: key, Mod: tea.ModAlt})
-		if m.keys("msg carol secret<enter>"); m.Current.Partner != "carol" {
-			t.Errorf("Esc and %c:\n%s", key, m.text())
+		for _, command := range []string{"msg", "/msg"} {
+			m := online(80, 12)
+			m.keys("?msg bob ")
+			m.Update(tea.KeyPressMsg{Code: key, Mod: tea.ModAlt})
+			if m.keys(command + " carol secret<enter>"); m.Current.Partner != "carol" {
+				t.Errorf("Esc, %c and %s:\n%s", key, command, m.text())
+			}
 		}
 	}
 }
