@@ -10,6 +10,9 @@ import (
 
 // Accept waits for the program to connect.
 func (t *ClientT) Accept(who string) *Peer {
+	for _, earlier := range t.peers {
+		earlier.FollowEOF()
+	}
 	within := t.opts.Timeout
 	if t.rig.Last == "" && !t.ByHand() {
 		within = max(within, StartTime) // it connects without a command, after its start

@@ -70,6 +70,12 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		switch choice {
 		case "1":
 			connect()
+		case "2", "9": // it waits for the server's EOF, as Node does after socket.end()
+			conn.(*net.TCPConn).CloseWrite()
+			_, _ = io.Copy(io.Discard, answers)
+			if conn = nil; choice == "9" {
+				return nil
+			}
 		case "3":
 			answer := ask("login " + read("Name: "))
 			if fmt.Fprint(screen, answer); name == "careful-asking" && answer != "loginok\n" {
@@ -97,7 +103,7 @@ func TestCarefulClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, only := range map[string][]string{
-		"careful":                  {"client-private", "client-private-refused"},
+		"careful":                  {"client-private", "client-private-refused", "client-modeok", "client-quit"},
 		"careful-slow":             {"client-connect"},
 		"careful-early":            {"client-login"},
 		"careful-early-twice":      {"client-login"},

@@ -178,6 +178,7 @@ func lastWords(t *conform.ClientT, p *conform.Peer) (said string) {
 		answer(t, p, line)
 		said += line + "\n"
 	}
+	p.FollowEOF()
 	return said
 }
 

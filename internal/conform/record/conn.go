@@ -44,6 +44,7 @@ type Conn struct {
 	leaving  bool  // this side has closed its sending side, or both
 	closed   bool  // by this side
 	finished bool  // the end no longer matters
+	follows  bool  // this side answers EOF with EOF
 }
 
 // New returns a Conn that records what passes over conn.
@@ -68,7 +69,7 @@ func (c *Conn) Receive() {
 			err = errors.New("too much data arrived at once")
 		}
 		c.end = err
-		expected := c.closed || c.finished
+		expected, follows := c.closed || c.finished, c.follows && !c.leaving
 		c.dropped = err != nil && !c.leaving
 		c.mu.Unlock()
 		select {
@@ -84,6 +85,9 @@ func (c *Conn) Receive() {
 		case expected:
 		case errors.Is(err, io.EOF):
 			c.log.Add(c.Who, EndSeen, "")
+			if follows {
+				c.HalfClose()
+			}
 		default:
 			c.log.Add(c.Who, ResetSeen, err.Error())
 		}
@@ -176,6 +180,18 @@ func (c *Conn) IsLocal() bool {
 func (c *Conn) HalfClose() {
 	c.log.Add(c.Who, EndSent, "")
 	c.closeWrite()
+}
+
+// FollowEOF closes the sending side once the other side has closed its own, now or later. A client
+// may wait for that after a half-close (P-10).
+func (c *Conn) FollowEOF() {
+	c.mu.Lock()
+	due := errors.Is(c.end, io.EOF) && !c.leaving && !c.follows
+	c.follows = true
+	c.mu.Unlock()
+	if due {
+		c.HalfClose()
+	}
 }
 
 // IsDropped reports whether the other side has ended the connection before this side did.
