@@ -90,6 +90,10 @@ byId("hide-wire").addEventListener("click", () => {
   byId("show-wire").focus();
 });
 byId("theme").addEventListener("click", toggle);
+// After a click, the user may type on. On the button, their first space would undo the click.
+for (const id of ["notify", "theme", "show-wire", "hide-wire"]) {
+  byId(id).addEventListener("click", (event) => event.detail > 0 && focusText());
+}
 byId("retry").addEventListener("click", () => {
   session.connect();
   focusText();
