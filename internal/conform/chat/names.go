@@ -237,6 +237,9 @@ func givenNameNew(t *conform.ServerT) {
 }
 
 func givenNameSkipsTaken(t *conform.ServerT) {
+	if t.Learned("msg-reaches-others") == spacedNames {
+		t.Skip("it requires given names that a login could take: see msg-reaches-others")
+	}
 	peers := room(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
 	const ahead = 3

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -86,9 +87,38 @@ func msgReachesOthers(t *conform.ServerT) {
 			case strings.HasSuffix(got, first):
 				return "it splits the line at every space and forwards only the first word of the text"
 			}
-			return ""
+			return cmp.Or(overlookPadding(t, got, text), overlookSpacedName(t, strings.TrimSuffix(got, text)))
 		}))
 	}
+}
+
+// overlookPadding explains a message with one space too many before or after its text.
+func overlookPadding(t *conform.ServerT, got, text string) string {
+	for _, pattern := range []string{`^((?:priv)?msg \S+ ) (.*)$`, `^((?:priv)?msg )(.*) $`} {
+		padded := regexp.MustCompile(pattern)
+		read := func(line string) string { return padded.ReplaceAllString(line, "$1$2") }
+		if publicMessage(text).Is(read(got)) {
+			t.Overlook(conform.Habit{Says: "the extra space in messages", Read: read})
+			return "it adds a space before or after the text"
+		}
+	}
+	return ""
+}
+
+// spacedNames is the lesson of msg-reaches-others if given names contain a space.
+const spacedNames = "spaced names"
+
+// overlookSpacedName explains a message that begins like "msg User 1 " or "msg ('127.0.0.1', 4711) ". Other
+// checks then read such names without their space.
+func overlookSpacedName(t *conform.ServerT, start string) string {
+	found := regexp.MustCompile(`^msg (\pL+|\('[[:xdigit:].:]+',) #?\d+\)? $`).FindStringSubmatch(start)
+	if found == nil {
+		return ""
+	}
+	t.Learn(spacedNames)
+	spaced := regexp.MustCompile(`( ` + regexp.QuoteMeta(found[1]) + `) (#?\d)`)
+	t.Overlook(conform.Habit{Says: "the space in given names", Read: func(line string) string { return spaced.ReplaceAllString(line, "$1$2") }})
+	return "its given names contain a space, so clients take the number for a part of the text"
 }
 
 func msgNotToSender(t *conform.ServerT) {

@@ -186,6 +186,9 @@ func (c *chat) join(conn net.Conn) *member {
 	for m.name == "" || c.find(m.name) != nil {
 		c.given++
 		m.name = "Anonymous" + strconv.Itoa(c.given)
+		if c.has("space-in-given-names") {
+			m.name = "Anonymous " + strconv.Itoa(c.given)
+		}
 	}
 	m.locked = c.needsToken()
 	if c.has("joins-late") {

@@ -107,6 +107,10 @@ func (c *chat) clean(text string) string {
 		return text
 	case c.has("strips-letters"):
 		text = strings.TrimLeft(text, "msg ")
+	case c.has("space-before-text"):
+		text = " " + text
+	case c.has("space-after-text"):
+		text += " "
 	case c.has("escapes-html"):
 		text = html.EscapeString(text)
 	case c.has("speaks-ascii"):

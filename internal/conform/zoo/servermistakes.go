@@ -80,6 +80,9 @@ var chatFlaws = []flaw{
 	{"joke-in-a-thread", proto.P83, "answers-in-order", "searches for a joke in another thread, so that the next answer overtakes it"},
 
 	// Messages.
+	{"space-before-text", proto.P50, "msg-reaches-others", "takes the space after the command for a part of the text"},
+	{"space-after-text", proto.P50, "msg-reaches-others", "joins the words of a text with a space after each"},
+	{"space-in-given-names", proto.P50, "msg-reaches-others", "gives names such as Anonymous 1, whose number looks like text"},
 	{"login-before-speaking", proto.P20, "speaks-without-login", "requires a login for public messages"},
 	{"says-nothing-at-all", proto.P50, "msg-without-text", "accepts a message without a text"},
 	{"echoes", proto.P50, "msg-not-to-sender", "sends a message to its sender too"},
