@@ -62,3 +62,19 @@ type inflow struct {
 }
 
 func (f *inflow) Received(_ time.Time, b []byte) { f.bytes += len(b) }
+
+// In a cluster, each block costs a round trip. So a short turn must not split one.
+func TestTurnEndsBehindABlock(t *testing.T) {
+	h := open(t, "polled")
+	h.dial(t)
+	h.loop.Do(func() {
+		m, now := h.last, h.loop.Now()
+		h.mute = true
+		m.Receive(now, []byte("history\nmsg a\nmsg b\nmsg c\nsync\nhelp\n"))
+		m.Replied(now, session.Reply{Lines: []byte("history 0\n")})
+		if m.TakeTurn(now, 1); string(m.Waiting()) != "help\n" {
+			t.Errorf("after the turn, %q waits", m.Waiting())
+		}
+		m.conn.Hear()
+	})
+}

@@ -309,9 +309,10 @@ func (l *Life) TakeTurn(now time.Time, share int) {
 	l.proceed(now, max(len(l.lines.Rest())-share, 0))
 }
 
-// proceed also stops if at most rest bytes are left.
+// proceed also stops if at most rest bytes are left. It finishes a block of messages first, because
+// each block costs a round trip in a cluster.
 func (l *Life) proceed(now time.Time, rest int) {
-	for l.state == Open && len(l.lines.Rest()) > rest {
+	for l.state == Open && (len(l.lines.Rest()) > rest || l.limits.messages > 0) {
 		if l.out.waiting > backlog && l.lines.HasLine() {
 			l.full(now)
 			break
