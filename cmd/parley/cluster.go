@@ -22,7 +22,7 @@ import (
 func clusterFlags(flags *pflag.FlagSet, o *cluster.Options) {
 	flags.StringVar(&o.Name, "cluster-name", "parley", "`name` of the cluster")
 	flags.StringVar(&o.Credentials, "cluster-creds", "", "`file` with credentials for NATS")
-	flags.StringVar(&o.CA, "cluster-ca", "", "PEM `file` with certificates to trust for NATS, instead of the system's")
+	flags.StringVar(&o.CA, "cluster-ca", "", "PEM `file` with certificates for NATS, trusted instead of the system's")
 }
 
 // clusterOnly are the settings that need --cluster.
