@@ -172,6 +172,9 @@ func (c *Conn) read(most int) bool {
 		c.peer.EOF(now)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		c.peer.Silent(now)
+	case c.peer.HasLine(): // reading ahead must not cost the lines that wait (P-10)
+		c.peer.Broken(now)
+		c.peer.EOF(now)
 	default:
 		c.peer.Lost(now)
 	}

@@ -2,7 +2,10 @@ package loop_test
 
 import (
 	"io"
+	"runtime"
 	"testing"
+
+	"parley/internal/session"
 )
 
 // A client that leaves waits for the earlier lines of others, but only for one round of them.
@@ -55,4 +58,27 @@ func TestEndPassesALongQueue(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A client that closes without reading its answers sends a reset. The loop finds that while it reads
+// ahead, when earlier lines still wait.
+//
+// Rules: P-10, P-90
+func TestResetDiscardsNoWaitingLines(t *testing.T) {
+	inEach(t, func(t *testing.T, h *house) {
+		other, leaver := h.dial(t), h.dial(t)
+		h.loop.Do(func() { h.mute = true })
+		leaver.expect("msg first\nhistory\nmsg last\nmsg unfinished", "msgok 1")
+		_ = leaver.SetLinger(0)
+		leaver.Close()
+		for reads := true; reads; runtime.Gosched() {
+			h.loop.Do(func() { reads = h.last.Reads() })
+		}
+		h.loop.Do(func() {
+			h.last.Replied(h.loop.Now(), session.Reply{})
+			h.last.conn.Hear()
+		})
+		<-h.ended
+		other.expect("users\n", "msg Anonymous2 first", "msg Anonymous2 last", "users Anonymous1")
+	})
 }

@@ -43,6 +43,7 @@ type Peer interface {
 	State() session.State
 	Reads() bool
 	WaitsToAnswer() bool
+	HasLine() bool
 	Waiting() []byte
 	TakeTurn(now time.Time, share int)
 	Closing()

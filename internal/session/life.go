@@ -289,6 +289,9 @@ func (l *Life) Delivered() int { return l.delivered }
 // Spoken returns the bytes of all public messages from the peer so far, with their stamps.
 func (l *Life) Spoken() int { return l.spoken }
 
+// HasLine reports whether a complete line waits for its turn, a reply or room in the outbox.
+func (l *Life) HasLine() bool { return l.lines.HasLine() }
+
 // Waiting returns lines that had to wait in Asking or Full and can be handled now. The
 // driver calls [Life.TakeTurn] before it reads again. If many peers have such lines, the
 // driver writes to others in between (P-71).
