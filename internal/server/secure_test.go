@@ -360,3 +360,26 @@ func TestRefusedMessageOverTLS(t *testing.T) {
 		t.Errorf("the connection ends with %v", err)
 	}
 }
+
+// A client that only sends would close with an unread ticket. Its system then sends a reset instead of
+// the last lines.
+//
+// Rules: P-10, P-14
+func TestNothingFollowsTheHandshake(t *testing.T) {
+	opts := options()
+	opts.TLSListen, opts.TLSSelf = "127.0.0.1:0", true
+	_, addrs := start(t, opts)
+	tickets := tls.NewLRUClientSessionCache(1)
+	c, err := tls.Dial("tcp", addrs["tls"], &tls.Config{InsecureSkipVerify: true, ServerName: "chat", ClientSessionCache: tickets})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	fmt.Fprint(c, "help\n")
+	if _, err := c.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	if _, came := tickets.Get("chat"); came {
+		t.Error("the server has sent a session ticket")
+	}
+}

@@ -273,8 +273,11 @@ func (s *Server) maxConns(asked int) int {
 func (s *Server) listen(ctx context.Context, opts Options) error {
 	secure := s.chat("tls", "tls-listen", opts.TLSListen)
 	secure.opts.Transport = 2 * maxRecord
-	if secure.secure = s.secure; s.secure == nil {
+	if secure.secure = s.secure.Clone(); s.secure == nil {
 		secure.address = Off
+	} else {
+		// A client that closes with an unread ticket sends a reset instead of its last lines (P-10).
+		secure.secure.SessionTicketsDisabled = true
 	}
 	for _, svc := range []*service{s.chat("chat", "listen", opts.Listen), secure, s.sum(opts.Sum), s.browsers(opts), s.administration("board", opts.Board, opts.BoardPage, origins(opts))} {
 		err := s.listenFor(ctx, svc, opts.PeerTimeout)
