@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -114,45 +113,6 @@ func replaceable(name string) error {
 		return fmt.Errorf("%s is not a regular file: give the name of a file, not of a link or a folder", name)
 	}
 	return nil
-}
-
-// copyChecked copies a history file into an empty file, and checks all of the copy.
-func copyChecked(ctx context.Context, to *os.File, from string) (messages int64, err error) {
-	err = readOnly(from, func(f *file) error {
-		stop := keepSyncing(to)
-		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to.Name()))
-		return errors.Join(err, stop())
-	})
-	if err != nil {
-		return 0, err
-	}
-	var found string
-	err = readOnly(to.Name(), func(f *file) error {
-		const check = "SELECT integrity_check, (SELECT count(*) FROM message) FROM pragma_integrity_check"
-		return f.read.QueryRowContext(ctx, check).Scan(&found, &messages)
-	})
-	if err == nil && found != "ok" {
-		err = fmt.Errorf("it is damaged: %s", found)
-	}
-	return messages, err
-}
-
-// keepSyncing syncs a file again and again, until stop. If the disk got a large copy all at once,
-// the commits of a server would wait behind it.
-func keepSyncing(f *os.File) (stop func() error) {
-	result := make(chan error)
-	go func() {
-		var err error // the system reports a failure only once
-		for {
-			select {
-			case <-time.After(groupTime):
-				err = cmp.Or(err, syncData(f))
-			case result <- err:
-				return
-			}
-		}
-	}()
-	return func() error { return <-result }
 }
 
 // parts are the endings of SQLite's names for the files of one database.

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -65,6 +66,7 @@ type file struct {
 	followed atomic.Bool
 	// unsynced is why the disk may lack a part of the log, or nil; see sync.
 	unsynced atomic.Value
+	syncing  sync.Mutex // the system reports a failure to only one caller
 	// asking is full while somebody asks the disk for an answer.
 	asking chan struct{}
 }
@@ -156,6 +158,8 @@ func (f *file) prepare() error {
 // A failure is final. Linux may forget what it could not write, and a checkpoint would then copy
 // zeros into the file. Only the next start checks the log again.
 func (f *file) sync() error {
+	f.syncing.Lock()
+	defer f.syncing.Unlock()
 	if err := syncData(f.log); err != nil {
 		f.unsynced.Store(fmt.Errorf("%w: repair the disk, and start the server again", err))
 	}

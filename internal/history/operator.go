@@ -134,6 +134,7 @@ func (f *file) gently(ctx context.Context, change func(*sql.Tx) (more bool, err 
 		if err != nil {
 			return err
 		}
+		f.copyStep()
 		select {
 		case <-time.After(3 * max(time.Since(began), 5*time.Millisecond)):
 		case <-ctx.Done():

@@ -185,3 +185,19 @@ func TestCommandsDuringAVacuum(t *testing.T) {
 		t.Error(during)
 	}
 }
+
+// On a slow disk, senders would wait for all that an erase has let pile up.
+func TestEraseCopiesItsSteps(t *testing.T) {
+	file := flooded(t, 40)
+	var largest int64
+	_, err := history.Erase(stepper{context.Background(), func() error {
+		log, _ := os.Stat(file + "-wal")
+		if log != nil {
+			largest = max(largest, log.Size())
+		}
+		return nil
+	}}, file, "bob")
+	if err != nil || largest == 0 || largest > 1<<20 {
+		t.Errorf("the log of changes had up to %d bytes: %v", largest, err)
+	}
+}

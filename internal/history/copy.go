@@ -1,0 +1,77 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+
+	"modernc.org/sqlite"
+)
+
+// copyPages is how many pages of a copy the disk gets at once. A disk of 10 MB/s needs 26 ms for them.
+const copyPages = 64
+
+// copyChecked copies a history file into an empty file, and checks all of the copy.
+func copyChecked(ctx context.Context, to *os.File, from string) (messages int64, err error) {
+	err = readOnly(from, func(f *file) error {
+		if hasLog(f.name) {
+			return f.copyGently(ctx, to)
+		}
+		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to.Name()))
+		return err
+	})
+	if err != nil {
+		return 0, err
+	}
+	var found string
+	err = readOnly(to.Name(), func(f *file) error {
+		const check = "SELECT integrity_check, (SELECT count(*) FROM message) FROM pragma_integrity_check"
+		return f.read.QueryRowContext(ctx, check).Scan(&found, &messages)
+	})
+	if err == nil && found != "ok" {
+		err = fmt.Errorf("it is damaged: %s", found)
+	}
+	return messages, err
+}
+
+// copyGently copies a file that a server may use. It waits for the disk after each step. VACUUM INTO
+// cannot, so the server's commits would wait behind the whole copy (decision 39).
+func (f *file) copyGently(ctx context.Context, to *os.File) error {
+	conn, err := f.read.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	// Without a snapshot, each commit would restart the copy. It lasts until the file is closed.
+	if _, err := conn.ExecContext(ctx, "BEGIN; SELECT 1 FROM sqlite_schema"); err != nil {
+		return err
+	}
+	err = conn.Raw(func(source any) error {
+		pages, err := source.(copier).NewBackup(uri(to.Name()) + "?_pragma=journal_mode(OFF)&_pragma=cache_size(16)")
+		if err != nil {
+			return err
+		}
+		for more := true; more && err == nil; {
+			more, err = pages.Step(copyPages)
+			err = cmp.Or(err, ctx.Err(), syncData(to))
+		}
+		return cmp.Or(err, pages.Finish())
+	})
+	if err == nil {
+		_, err = to.WriteAt([]byte(withoutLog), modeOffset)
+	}
+	return err
+}
+
+// copier is the driver's connection.
+type copier interface {
+	NewBackup(uri string) (*sqlite.Backup, error)
+}
+
+// These bytes of SQLite's header say that a file uses no log of changes. Otherwise a program that only
+// reads the copy would leave one next to it.
+const (
+	withoutLog = "\x01\x01"
+	modeOffset = 18
+)
