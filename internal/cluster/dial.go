@@ -314,6 +314,9 @@ func (n *remote) Newest(ctx context.Context, in Log, key string) (Entry, error) 
 
 func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan Entry, error) {
 	info, err := n.streams[from].Info(ctx)
+	if errors.Is(err, jetstream.ErrStreamNotFound) && n.conn.ConnectedClusterName() == "" { // else another server may have it
+		return nil, errNoStream
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -312,6 +312,9 @@ func (l *link) newest(in Log, key string) (Entry, error) {
 	return ask(l.ctx, l, func(ctx context.Context) (Entry, error) { return l.nats.Newest(ctx, in, key) })
 }
 
+// errNoStream gets as much time as a NATS that cannot be reached, which may only be restarting.
+var errNoStream = errors.New("a stream was deleted or lost")
+
 // ask repeats a request until it succeeds or ctx ends. If the request fails for longer than
 // [Patience], the link ends. The errors are [ErrConflict] and errPartitioned.
 func ask[T any](ctx context.Context, l *link, request func(ctx context.Context) (T, error)) (answer T, err error) {
@@ -322,7 +325,8 @@ func ask[T any](ctx context.Context, l *link, request func(ctx context.Context) 
 		if err == nil || errors.Is(err, ErrConflict) {
 			return answer, err
 		}
-		if errors.Is(err, ErrLost) || time.Since(began) > Patience {
+		waited := time.Since(began)
+		if errors.Is(err, ErrLost) || waited > Patience || errors.Is(err, errNoStream) && waited > l.room.opts.Grace {
 			l.fail(fmt.Errorf("NATS fails: %w", err))
 		}
 		l.room.Stats.Retries.Add(1)

@@ -242,3 +242,15 @@ func TestPartitionLastsWhileMessagesAreRefused(t *testing.T) {
 	broken.Store(false)
 	eventually(t, "the node is back", func() bool { return one.Partitioned() == nil })
 }
+
+// A node does not wait for a deleted stream as long as for a busy NATS.
+func TestDeletedStreamIsNoticed(t *testing.T) {
+	r := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{Grace: 100 * time.Millisecond})
+	if err := r.DeleteStream(); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "it has a new stream", func() bool { return r.Stats.Partitions.Load() > 0 && r.Partitioned() == nil })
+	if retries := r.Stats.Retries.Load(); retries > 20 {
+		t.Errorf("it has repeated %d requests", retries)
+	}
+}
