@@ -324,3 +324,15 @@ func TestHelpListsWhatIsThere(t *testing.T) {
 		}
 	}
 }
+
+// The first steps allow a greeting, and the course checks them again for a later program.
+func TestGreetingPassesTheFirstSteps(t *testing.T) {
+	for step := 1; step <= 3; step++ {
+		opts := conform.Options{Address: startWrong(t, "greets-and-announces-connections"), Step: step}
+		for _, r := range run(t, chat.Checks(), opts).Results {
+			if r.Status == conform.Failed {
+				t.Errorf("step %d: %s: %s", step, r.Check.ID, r.Message)
+			}
+		}
+	}
+}

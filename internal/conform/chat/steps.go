@@ -19,7 +19,7 @@ var steps = []*conform.Check{
 			t.Note("At this step, the server may serve the second client after the first. It only must not reject it.")
 			t.Dial("alice").Leave()
 			t.Pause(conform.Silence) // until a server without a loop has ended, its system still accepts connections
-			t.Dial("bob")
+			t.Dial("bob").Ignore()
 		},
 	},
 	{

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,6 +36,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 	ask := func(command string) string {
 		fmt.Fprintln(conn, command)
 		answer, _ := answers.ReadString('\n')
+		if name == "careful-never-equal" {
+			return "That did not work: " + answer
+		}
 		return answer
 	}
 	connect := func() {
@@ -90,7 +94,10 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 			for fmt.Sscanf(ask("inbox"), "inbox %d", &count); count > 0; count-- {
 				line, _ := answers.ReadString('\n')
 				_, rest, _ := strings.Cut(line, " ")
-				fmt.Fprintf(screen, "private: %v, from %s", strings.Contains(line, "privmsg"), rest)
+				if name != "careful-formats" {
+					rest = strings.ReplaceAll(rest, "%", "%%")
+				}
+				fmt.Fprintf(screen, "private: %v, from "+rest, strings.Contains(line, "privmsg"))
 			}
 		}
 	}
@@ -139,13 +146,30 @@ func TestCommandsKeepCapitals(t *testing.T) {
 	}
 }
 
-func TestKindIsTheFirstWord(t *testing.T) {
-	programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], "careful", "{host}:{port}"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	results := run(t, conform.Options{Programs: programs, Only: []string{"client-inbox-kinds"}}).Results
-	if r := results[len(results)-1]; r.Status != conform.Failed || !strings.Contains(r.Message, "look the same") {
-		t.Errorf("%s has %s: %s", r.Check.ID, r.Status, r.Message)
+func TestSlipsAreNamed(t *testing.T) {
+	for _, c := range []struct {
+		name, check string
+		status      conform.Status
+		says        string
+	}{
+		{"careful", "client-inbox-kinds", conform.Failed, "look the same"},
+		{"careful", "client-inbox-words", conform.Passed, ""},
+		{"careful-formats", "client-inbox-words", conform.Failed, "%!"},
+		{"careful", "client-login-refused", conform.Passed, ""},
+		{"careful-never-equal", "client-login-refused", conform.Remark, "“loginok” for a refusal"},
+		{"careful-never-equal", "client-modeok", conform.Remark, "“modeok” for a refusal"},
+	} {
+		t.Run(c.name+"/"+c.check, func(t *testing.T) {
+			t.Parallel()
+			programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], c.name, "{host}:{port}"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			results := run(t, conform.Options{Programs: programs, Only: []string{c.check}}).Results
+			r := results[slices.IndexFunc(results, func(r conform.Result) bool { return r.Check.ID == c.check })]
+			if r.Status != c.status || !strings.Contains(r.Message, c.says) {
+				t.Errorf("it has %s: %s", r.Status, r.Message)
+			}
+		})
 	}
 }

@@ -17,9 +17,9 @@ func reading() []*conform.Check {
 		},
 		{
 			ID: "client-inbox-words", Rule: proto.P53, Also: []proto.Rule{proto.P13}, Step: stepInbox, Points: 1, Needs: needInbox, TestClient: inboxWords,
-			Title: "The client shows names and texts that contain words of the protocol unchanged",
+			Title: "The client shows names and texts that contain words of the protocol or a % unchanged",
 			Hint: "replace(\"msg \", \"\") also removes the word from the text, and strip(\"msg \") removes each of these letters. " +
-				"Split the line at its first two spaces.",
+				"Split the line at its first two spaces. Never use a text as the format of printf().",
 		},
 		{
 			ID: "client-inbox-empty", Rule: proto.P53, Step: stepInbox, Points: 2, Needs: needInbox, TestClient: inboxEmpty,
@@ -109,7 +109,7 @@ func inboxWords(t *conform.ClientT) {
 	}
 	p := loggedIn(t)
 	sam, pim := t.Name("sam"), t.Name("pim") // strip() takes their letters for those of a command
-	first, second := "msg is no privmsg, and "+t.Text("this msg is no joke"), t.Text("private inbox msg")+" priv msg"
+	first, second := "msg is no privmsg, and "+t.Text("this msg is no joke"), t.Text("100% private inbox msg")+" priv msg"
 	shown := []string{first, second}
 	if !t.Overlooks(inboxID) {
 		shown = append(shown, sam, pim)

@@ -270,7 +270,9 @@ func modeok(t *conform.ClientT) {
 	right := answerToSync(t, "modeok")
 	t.Note("The program is started again. This time the server refuses “sync”.")
 	t.StartProgram()
-	if own(answerToSync(t, unsupported), right) == "" {
+	wrong := answerToSync(t, unsupported)
+	noteFalseAlarm(t, right, "modeok", wrong)
+	if own(wrong, right) == "" {
 		t.Fail(conform.NotShown, "to show an error", "it showed the same after “%s” and “modeok”", unsupported)
 	}
 	connectsAgain(t)

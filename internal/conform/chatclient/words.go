@@ -55,6 +55,7 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		return
 	}
 	right := react(t, p, ask, accepted)
+	noteFalseAlarm(t, right.after, accepted, shown[0].after)
 	for i, refusal := range refusals {
 		if inOwnWords[i] && own(shown[i].all, right.all) == "" {
 			t.Fail(conform.NotShown, "to show "+conform.Quote(reasonOf(refusal)), "it showed the same after “%s” and “%s”", refusal, accepted)
@@ -69,6 +70,20 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		// It may log in only once. Then its menu gets the name as a choice, and may not survive that.
 		t.Manages(func() { again = react(t, p, ask, refusals[0]) })
 		judgeWords(t, menu, shown, right, again)
+	}
+}
+
+var alarm = regexp.MustCompile(`(?i)(^| )(error|failed|not|no|refused|unexpected)[ :]`)
+
+// noteFalseAlarm remarks if a program introduces a good answer with the same complaint as a refusal.
+// That costs no points, because only English words show that it is a complaint.
+func noteFalseAlarm(t *conform.ClientT, shown, accepted, afterRefusal string) {
+	for line := range strings.Lines(shown) {
+		if before, _, ok := strings.Cut(line, accepted); ok && alarm.MatchString(before) && strings.Contains(afterRefusal, before) {
+			t.Remark("it seems to take “%s” for a refusal: it shows %s; compare without the line feed, and in Java with equals()",
+				accepted, conform.Quote(strings.TrimSpace(line)))
+			return
+		}
 	}
 }
 
