@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"time"
 
 	"modernc.org/sqlite"
 )
@@ -18,8 +19,9 @@ func copyChecked(ctx context.Context, to *os.File, from string) (messages int64,
 		if hasLog(f.name) {
 			return f.copyGently(ctx, to)
 		}
+		stop := keepSyncing(to)
 		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to.Name()))
-		return err
+		return cmp.Or(err, stop())
 	})
 	if err != nil {
 		return 0, err
@@ -33,6 +35,24 @@ func copyChecked(ctx context.Context, to *os.File, from string) (messages int64,
 		err = fmt.Errorf("it is damaged: %s", found)
 	}
 	return messages, err
+}
+
+// keepSyncing syncs a file again and again, until stop. If the disk got a large copy all at once,
+// the commits of a server with another file on that disk would wait behind it.
+func keepSyncing(f *os.File) (stop func() error) {
+	result := make(chan error)
+	go func() {
+		var err error // the system reports a failure only once
+		for {
+			select {
+			case <-time.After(groupTime):
+				err = cmp.Or(err, syncData(f))
+			case result <- err:
+				return
+			}
+		}
+	}()
+	return func() error { return <-result }
 }
 
 // copyGently copies a file that a server may use. It waits for the disk after each step. VACUUM INTO
