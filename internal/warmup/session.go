@@ -30,6 +30,9 @@ func (s *Session) Handle(now time.Time, line []byte, err error) bool {
 	return true
 }
 
+// Broken ends the session, because a request has no effect except its answer.
+func (s *Session) Broken(now time.Time) { s.Lost(now) }
+
 // Pause does nothing, because no answer waits for other sessions.
 func (*Session) Pause(time.Time) {}
 

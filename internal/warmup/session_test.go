@@ -237,3 +237,10 @@ func TestMemoryLimit(t *testing.T) {
 		t.Errorf("%d were disconnected, %d bytes are held", relief.Disconnected, held)
 	}
 }
+
+// A request has no effect except its answer, so none runs for a client that has gone.
+func TestNoSumsForNobody(t *testing.T) {
+	c := newClient(t, session.Limits{MaxLine: 100})
+	c.Broken(c.now)
+	c.ends(session.Gone, session.Lost)
+}
