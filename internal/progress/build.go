@@ -44,7 +44,7 @@ func (e *BuildError) First() string {
 			if found {
 				break
 			}
-			lines, found = nil, true
+			lines, found = nil, !strings.Contains(line, ": warning")
 		}
 		lines = append(lines, line)
 	}

@@ -29,6 +29,8 @@ func write(t *testing.T, file, text string) {
 func TestBuildFails(t *testing.T) {
 	p := &progress.Program{Folder: t.TempDir(), Course: course.Default(), Command: course.Program{Build: "cat errors && exit 1"}}
 	write(t, filepath.Join(p.Folder, "errors"), `# chat/client
+Chat.java:2: warning: deprecated
+	in that line
 client/main.go:3:1: syntax error
 	in this line
 client/main.go:5:1: another one
