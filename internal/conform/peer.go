@@ -223,7 +223,7 @@ func (p *Peer) Line(within time.Duration) (line string, ok bool) {
 func (p *Peer) Pending() string {
 	part := p.Conn.Pending()
 	for _, o := range p.t.habits {
-		if o.Habit.Read != nil {
+		if o.Habit.Read != nil && part != "" { // a habit may correct an empty line
 			part = o.Habit.Read(part)
 		}
 	}

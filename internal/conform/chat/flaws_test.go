@@ -336,3 +336,15 @@ func TestGreetingPassesTheFirstSteps(t *testing.T) {
 		}
 	}
 }
+
+// A habit that corrects one line must not fail a check of something else.
+func TestOddAnswersBlameNoOtherCheck(t *testing.T) {
+	for flaw, check := range map[string]string{"empty-msgok": "half-close", "users-in-brackets": "msg-count-without-sender"} {
+		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"msg-answered", check}}
+		for _, r := range run(t, chat.Checks(), opts).Results {
+			if r.Check.ID == check && r.Status != conform.Passed {
+				t.Errorf("%s: %s %s: %s", flaw, check, r.Status, r.Message)
+			}
+		}
+	}
+}

@@ -1,10 +1,8 @@
 package chat
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -87,22 +85,28 @@ func msgReachesOthers(t *conform.ServerT) {
 			case strings.HasSuffix(got, first):
 				return "it splits the line at every space and forwards only the first word of the text"
 			}
-			return cmp.Or(overlookPadding(t, got, text), overlookSpacedName(t, strings.TrimSuffix(got, text)))
+			if why := overlookSpacedName(t, strings.TrimSuffix(got, text)); why != "" {
+				return why
+			}
+			return overlookPadding(t, got, text)
 		}))
 	}
 }
 
-// overlookPadding explains a message with one space too many before or after its text.
+// overlookPadding explains a message with something before or after its text, such as a space, the
+// command or quotes. Other checks then read messages without that.
 func overlookPadding(t *conform.ServerT, got, text string) string {
-	for _, pattern := range []string{`^((?:priv)?msg \S+ ) (.*)$`, `^((?:priv)?msg )(.*) $`} {
-		padded := regexp.MustCompile(pattern)
-		read := func(line string) string { return padded.ReplaceAllString(line, "$1$2") }
-		if publicMessage(text).Is(read(got)) {
-			t.Overlook(conform.Habit{Says: "the extra space in messages", Read: read})
-			return "it adds a space before or after the text"
-		}
+	found := regexp.MustCompile(`^msg \S+ ([ -~]{0,40})` + regexp.QuoteMeta(text) + `([ -~]{0,40})$`).FindStringSubmatch(got)
+	if found == nil {
+		return ""
 	}
-	return ""
+	form := func(padding string) string { return digits.ReplaceAllString(regexp.QuoteMeta(padding), `\d+`) } // it may be a time
+	padded := regexp.MustCompile(`^((?:priv)?msg \S+ )` + form(found[1]) + `(.*)` + form(found[2]) + `$`)
+	t.Overlook(conform.Habit{Says: "the addition to each text", Read: func(line string) string { return padded.ReplaceAllString(line, "$1$2") }})
+	if found[1]+found[2] == " " {
+		return "it adds a space before or after the text"
+	}
+	return "it adds something to the text: clients take everything after the name's first word for the text"
 }
 
 // spacedNames is the lesson of msg-reaches-others if given names contain a space.
@@ -266,7 +270,7 @@ func othersListed(t *conform.ServerT, p *conform.Peer) int {
 		t.Skip("it requires the answer to `users`, to know the number of clients")
 	}
 	names := strings.Fields(list)
-	if slices.Contains(names, p.Name) {
+	if strings.Contains(list, p.Name) { // other checks cover brackets and commas
 		return len(names) - 1
 	}
 	return len(names)

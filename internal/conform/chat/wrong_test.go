@@ -280,6 +280,9 @@ func (w *wrong) users() string {
 	if w.flaw == "space-after-each-name" {
 		names = append(names, "")
 	}
+	if w.flaw == "users-in-brackets" {
+		return "users [" + strings.Join(names, ", ") + "]"
+	}
 	return "users " + strings.Join(names, " ")
 }
 
@@ -383,6 +386,8 @@ func (w *wrong) say(g *guest, text string) string {
 	switch {
 	case refused:
 		return "msgerr spam"
+	case w.flaw == "empty-msgok":
+		return ""
 	case w.flaw == "counts-one":
 		return "msgok 1"
 	}

@@ -109,6 +109,8 @@ func (c *chat) clean(text string) string {
 		text = strings.TrimLeft(text, "msg ")
 	case c.has("space-before-text"):
 		text = " " + text
+	case c.has("command-in-text"):
+		text = "msg " + text
 	case c.has("space-after-text"):
 		text += " "
 	case c.has("escapes-html"):

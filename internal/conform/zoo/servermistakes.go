@@ -82,6 +82,7 @@ var chatFlaws = []flaw{
 	// Messages.
 	{"space-before-text", proto.P50, "msg-reaches-others", "takes the space after the command for a part of the text"},
 	{"space-after-text", proto.P50, "msg-reaches-others", "joins the words of a text with a space after each"},
+	{"command-in-text", proto.P50, "msg-reaches-others", "repeats the word msg before each text"},
 	{"space-in-given-names", proto.P50, "msg-reaches-others", "gives names such as Anonymous 1, whose number looks like text"},
 	{"login-before-speaking", proto.P20, "speaks-without-login", "requires a login for public messages"},
 	{"says-nothing-at-all", proto.P50, "msg-without-text", "accepts a message without a text"},
