@@ -63,6 +63,23 @@ func TestEveryAnswerIsAfterASync(t *testing.T) {
 
 // A backup goes to the disk in parts, so that a server's commits do not wait behind all of it.
 func TestBackupIsSyncedInParts(t *testing.T) {
+	for _, served := range []bool{false, true} {
+		trace, err := traceBackup(t, served, "delay_enter=100ms") // slow writes stand in for a large file
+		if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*pwrite64\(`).MatchString(trace) {
+			t.Errorf("served: %v; no sync before the last write (%v):\n%s", served, err, trace)
+		}
+	}
+}
+
+func TestBackupToAFullDisk(t *testing.T) {
+	trace, err := traceBackup(t, true, "error=ENOSPC")
+	if err == nil || !strings.Contains(trace, "disk is full") || strings.Contains(trace, "not an error") {
+		t.Errorf("%v:\n%s", err, trace)
+	}
+}
+
+// traceBackup returns the output and the system calls of a backup. strace injects fault into its writes.
+func traceBackup(t *testing.T, served bool, fault string) (string, error) {
 	if err := exec.Command("strace", "true").Run(); err != nil {
 		t.Skip("strace does not work here: ", err)
 	}
@@ -72,13 +89,14 @@ func TestBackupIsSyncedInParts(t *testing.T) {
 	if err := errors.Join(err, os.Symlink(os.Args[0], program)); err != nil {
 		t.Fatal(err)
 	}
-	h.Close(t.Context())
-	// Slow writes stand in for a large file.
-	trace, err := exec.Command("strace", "-f", "-y", "-e", "trace=pwrite64,fdatasync", "-e", "inject=pwrite64:delay_enter=100ms",
-		program, "history", "backup", file, "--to", file+".copy").CombinedOutput()
-	if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*pwrite64\(`).Match(trace) {
-		t.Errorf("no sync before the last write (%v):\n%s", err, trace)
+	if served {
+		defer h.Close(t.Context())
+	} else {
+		h.Close(t.Context())
 	}
+	trace, err := exec.Command("strace", "-f", "-y", "-e", "trace=pwrite64,fdatasync", "-e", "inject=pwrite64:"+fault,
+		program, "history", "backup", file, "--to", file+".copy").CombinedOutput()
+	return string(trace), err
 }
 
 // interruptChild ends the program that strace has started. strace ignores the signal, and ends

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"modernc.org/sqlite"
@@ -78,6 +80,9 @@ func (f *file) copyGently(ctx context.Context, to *os.File) error {
 		}
 		return cmp.Or(err, pages.Finish())
 	})
+	if reason, _, ofCopy := strings.Cut(fmt.Sprint(err), ": not an error"); ofCopy { // the driver adds the state of the source
+		return fmt.Errorf("cannot copy it to %s: %s", filepath.Dir(to.Name()), reason)
+	}
 	if err == nil {
 		_, err = to.WriteAt([]byte(withoutLog), modeOffset)
 	}
