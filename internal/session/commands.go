@@ -40,7 +40,7 @@ func ask(a Ask) Answer        { return Answer{ask: a} }
 type command struct {
 	authorized bool // only after login (P-52)
 	gathers    bool // joins the messages before it; other commands publish these first
-	answers    bool // has no effect but its answer, so it does not run if nobody gets that
+	answers    bool // affects only the output to its client, so it does not run if nobody gets that
 	costly     bool // counts against the budget of the address (P-76)
 	run        func(s *Session, now time.Time, c proto.Command) Answer
 }
@@ -52,8 +52,8 @@ var commands = [proto.NumVerbs]command{
 	proto.Privmsg:     {run: (*Session).privmsg, authorized: true},
 	proto.Users:       {run: (*Session).users, answers: true, costly: true},
 	proto.Help:        {run: (*Session).help, answers: true},
-	proto.Sync:        {run: (*Session).mode},
-	proto.Async:       {run: (*Session).mode},
+	proto.Sync:        {run: (*Session).mode, answers: true},
+	proto.Async:       {run: (*Session).mode, answers: true},
 	proto.Inbox:       {run: (*Session).settle, answers: true},
 	proto.Joke:        {run: (*Session).joke, answers: true},
 	proto.StampLines:  {run: (*Session).stamp},

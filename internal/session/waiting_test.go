@@ -197,7 +197,7 @@ func TestNothingIsAnsweredInVain(t *testing.T) {
 	r.opts.CanSearch = true
 	p := r.join()
 	p.Broken(r.now)
-	p.send("users\nhelp\njoke\ninbox\nhistory\nsearch x\n")
+	p.send("users\nhelp\njoke\ninbox\nhistory\nsearch x\nsync\nasync\n")
 	if len(p.asked) != 1 {
 		t.Errorf("asked %v", p.asked[1:])
 	}
