@@ -147,6 +147,7 @@ func TestInput(t *testing.T) {
 		"one two^w^a>":                     ">one ",
 		"??":                               "?",
 		"^jone^jtwo":                       "one\rtwo",
+		"?why so<enter>^a?":                "?why so",
 		"why?":                             "why?",
 		"?change name<enter>":              "/login ",
 		"/dance<enter>":                    "/dance",

@@ -53,17 +53,17 @@ func (m *model) choose(key tea.KeyPressMsg) {
 		p.chosen--
 	case name == "down", name == "tab":
 		p.chosen++
-	case name == "enter", name == "?" && query == "":
+	case name == "enter":
 		found, args := m.matches(query)
-		if len(found) == 0 && chat.IsCommand(query) { // as a draft, it could go to everyone
+		if len(found) == 0 { // as a draft, it could go to everyone
 			m.notice = m.bad.of("no such command")
 			return
 		}
-		if m.resume(); name == "enter" && len(found) > 0 {
-			m.invoke(found[p.index(len(found))], args)
-		} else { // a message that begins with a question mark
-			m.tab().input.insert("?" + query)
-		}
+		m.resume()
+		m.invoke(found[p.index(len(found))], args)
+	case name == "?" && p.query.left == "": // a message that begins with a question mark
+		m.resume()
+		m.tab().input.insert("?" + query)
 	case name == "alt+/", name == "alt+?", name == "alt+f1": // Esc and a new command, joined by tmux
 		*p = palette{}
 		p.query.set("/")

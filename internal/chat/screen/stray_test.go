@@ -111,3 +111,10 @@ func TestPaletteEndsSelection(t *testing.T) {
 		t.Errorf("the text is not in the palette:\n%s", m.text())
 	}
 }
+
+// As a draft, a mistyped command would go to everyone with the next Enter.
+func TestMistypedCommandStaysInThePalette(t *testing.T) {
+	m := online(80, 12)
+	m.keys("?mgs bob my secret<enter><enter>")
+	m.shows(t, "find a command › mgs bob my secret")
+}
