@@ -124,7 +124,7 @@ func (w world) project(args []string) (*progress.Project, conform.Target, error)
 		return nil, "", err
 	}
 	p := &progress.Project{Folder: folder, Course: cmp.Or(c, course.Default()), Screen: progress.Screen{
-		Out: w.out, Terminal: w.terminal(w.out) != nil, Text: w.textOptions(w.out, textFlags{}),
+		Out: w.out, Log: w.err, Terminal: w.terminal(w.out) != nil, Text: w.textOptions(w.out, textFlags{}),
 	}}
 	if len(args) == 0 {
 		return p, p.Current(), nil

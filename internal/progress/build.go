@@ -44,7 +44,7 @@ func (e *BuildError) First() string {
 			if found {
 				break
 			}
-			lines, found = nil, !strings.Contains(line, ": warning")
+			lines, found = nil, !strings.Contains(line, ": warning") && !strings.Contains(line, ": note")
 		}
 		lines = append(lines, line)
 	}

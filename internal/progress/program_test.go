@@ -31,6 +31,7 @@ func TestBuildFails(t *testing.T) {
 	write(t, filepath.Join(p.Folder, "errors"), `# chat/client
 Chat.java:2: warning: deprecated
 	in that line
+chat.c:2:1: note: include a header
 client/main.go:3:1: syntax error
 	in this line
 client/main.go:5:1: another one

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"parley/internal/conform"
 	"parley/internal/conform/report"
@@ -18,12 +19,24 @@ type Screen struct {
 	Out      io.Writer
 	Terminal bool // understands control sequences
 	Text     report.TextOptions
+	Log      io.Writer // gets the status now and then if Out is not a terminal; may be nil
+
+	logged time.Time // when Log last got the status, or the work began; zero without work
 }
 
 // status replaces the line that says what is running.
 func (v *Screen) status(text string) {
-	if v.Terminal {
+	const patience = 10 * time.Second
+	switch {
+	case v.Terminal:
 		report.ReplaceLine(v.Out, text)
+	case text == "" || v.Log == nil:
+		v.logged = time.Time{}
+	case v.logged.IsZero():
+		v.logged = time.Now()
+	case time.Since(v.logged) > patience:
+		v.logged = time.Now()
+		fmt.Fprintln(v.Log, text)
 	}
 }
 
