@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"parley/internal/conform/record"
@@ -158,6 +159,26 @@ func (r *Result) blameFilter() {
 	}
 }
 
+// invisible lists what a library may put before a line without the programmer's knowledge.
+var invisible = []struct{ mark, says, cause string }{
+	{"\ufeff", "the byte order mark", "it sends a byte order mark: in C#, use new UTF8Encoding(false) instead of Encoding.UTF8"},
+	{"\x00", "each NUL before a line", "it sends a NUL, as at the end of a C string: send only strlen() bytes"},
+}
+
+// blameInvisible explains a wrong line of a server that begins with such a mark, and lets other checks
+// overlook it. The check that meets it first differs from step to step.
+func (r *Result) blameInvisible() {
+	if !r.isUnexplained() || r.Kind != WrongLine || r.Check.TestServer == nil || r.Habit != nil {
+		return
+	}
+	for _, i := range invisible {
+		isOurs := func(e record.Event) bool { return e.Kind == record.Sent && strings.Contains(e.Data, i.mark) }
+		if strings.Contains(r.Message, "got "+strings.TrimSuffix(Quote(i.mark), `"`)) && !slices.ContainsFunc(r.Events, isOurs) {
+			r.Cause, r.Habit = i.cause, &Habit{Says: i.says, Read: func(line string) string { return strings.TrimLeft(line, i.mark) }}
+		}
+	}
+}
+
 // specific matches the parts of a cause that differ between runs.
 var specific = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\d+`)
 
@@ -186,6 +207,11 @@ type Habit struct {
 	// be nil.
 	Unanswered func(sent string) (answer string)
 }
+
+// Form returns a regular expression for text in which the numbers may differ, such as a time.
+func Form(text string) string { return anyNumber.ReplaceAllString(regexp.QuoteMeta(text), `\d+`) }
+
+var anyNumber = regexp.MustCompile(`\d+`)
 
 // Overlooked is a habit and the check that found it.
 type Overlooked struct {

@@ -205,6 +205,7 @@ func (r *run) attempt(c *Check, stream string) Result {
 	r.eof.turn.RUnlock()
 	r.checkEOF()
 	result.blameFilter()
+	result.blameInvisible()
 	result.Seed = r.opts.Seed
 	if r.opts.Again != nil {
 		result.Rerun = r.opts.Again(fmt.Sprintf("--seed %d --only %s", r.opts.Seed, c.ID))

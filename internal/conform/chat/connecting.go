@@ -440,7 +440,7 @@ func noNotices(t *conform.ServerT) {
 }
 
 func noRepeats(t *conform.ServerT) {
-	alice, carol := t.Connect("alice"), t.Connect("carol")
+	alice, carol := chatter(t, "alice"), chatter(t, "carol")
 	text := t.Text("before bob")
 	publish(t, alice, text)
 	heardPublicly(t, carol, text)

@@ -83,9 +83,9 @@ const maxHeard = 1 << 20
 func gather(t *conform.ServerT, speakers, length int) *gathering {
 	t.Note("%d clients publish ten messages each at the same time. These clients and one more receive them.", speakers)
 	g := &gathering{t: t, sent: make(map[string]int), each: 10}
-	g.ears = append(g.ears, &ear{Peer: t.Connect("listener")})
+	g.ears = append(g.ears, &ear{Peer: chatter(t, "listener")})
 	for i := range t.UpTo(speakers, "speakers") {
-		p := t.Connect(fmt.Sprintf("speaker%d", i+1))
+		p := chatter(t, fmt.Sprintf("speaker%d", i+1))
 		g.speakers = append(g.speakers, p)
 		g.ears = append(g.ears, &ear{Peer: p})
 	}
@@ -270,7 +270,7 @@ func crowdOneOrder(t *conform.ServerT) {
 }
 
 func crowdDeliveredWithAnswer(t *conform.ServerT) {
-	alice, bob := t.Connect("alice"), t.Connect("bob")
+	alice, bob := chatter(t, "alice"), chatter(t, "bob")
 	alice.PassOver(isMessage)
 	t.Note("Each time alice gets `msgok`, bob sends a command. Her message must reach him before the answer.")
 	for i := range 10 {
@@ -301,10 +301,10 @@ func crowdComesAndGoes(t *conform.ServerT) {
 		listeners := make([]*conform.Peer, listening)
 		own := t.Text("speaks")
 		for i := range listeners {
-			listeners[i] = t.Connect(fmt.Sprintf("listener%d", round*listening+i+1))
+			listeners[i] = chatter(t, fmt.Sprintf("listener%d", round*listening+i+1))
 			listeners[i].PassOver(func(line string) bool { return isMessage(line) && !strings.HasSuffix(line, own) })
 		}
-		speaker := t.Connect(fmt.Sprintf("speaker%d", round+1))
+		speaker := chatter(t, fmt.Sprintf("speaker%d", round+1))
 		speaker.PassOver(isMessage)
 		texts := make([]string, visits)
 		for i := range texts {

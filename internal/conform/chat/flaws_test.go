@@ -348,3 +348,11 @@ func TestOddAnswersBlameNoOtherCheck(t *testing.T) {
 		}
 	}
 }
+
+// If other checks overlooked only one form of an addition, they would fail for the others.
+func TestChangingAdditionIsNoHabit(t *testing.T) {
+	report := run(t, chat.Checks(), conform.Options{Address: startWrong(t, "repeats-the-start"), Only: []string{"msg-reaches-others"}})
+	if report.Count(conform.Failed) != 1 || len(report.Overlooked) > 0 {
+		t.Errorf("%d failures; %v", report.Count(conform.Failed), report.Overlooked)
+	}
+}

@@ -21,7 +21,7 @@ var lifetime = []*conform.Check{
 		Hint: "A write to a client blocks if the client does not read. Give each client a queue and a thread that writes from it. Add messages to " +
 			"the queue without waiting.",
 		Needs:      []string{"long-line-4000", "crowd-sender-order", "crowd-comes-and-goes"},
-		TestServer: func(t *conform.ServerT) { talkPastSilent(t, t.Connect("alice")) },
+		TestServer: func(t *conform.ServerT) { talkPastSilent(t, chatter(t, "alice")) },
 	},
 	{
 		ID: "silent-reader-disconnected", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Points: 1,
@@ -177,6 +177,7 @@ func readsLittle(conn net.Conn) {
 // unread connects a client that reads nothing, and waits until the witness gets its
 // message. Then the server knows the client.
 func unread(t *conform.ServerT, who string, prepare func(net.Conn), witness *conform.Peer) *conform.Peer {
+	requireGuests(t)
 	p := t.DialUnread(who, prepare)
 	text := t.Text(who + " says line 1 of 1")
 	p.Send("msg " + text)
@@ -222,7 +223,7 @@ func silentReaderDisconnected(t *conform.ServerT) {
 
 func lateReaderLosesNothing(t *conform.ServerT) {
 	needsLongLines(t)
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	const speakers = 12 // beyond 1 MiB, the server may disconnect it (P-71)
 	t.Note("The client late reads nothing while %d others publish ten messages of %d bytes each, %d KiB in all. Alice gets them at once.",
 		speakers, floodLine, speakers*10*floodLine>>10)

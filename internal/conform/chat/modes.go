@@ -134,7 +134,7 @@ func mode(p *conform.Peer, command string) {
 }
 
 func syncHoldsMessages(t *conform.ServerT) {
-	alice, bob := t.Connect("alice"), t.Connect("bob")
+	alice, bob := chatter(t, "alice"), chatter(t, "bob")
 	mode(alice, "sync")
 	publish(t, bob, t.Text("while alice is in sync mode"))
 	hearsNothing(t, alice, "it delivers messages to a connection in sync mode")
@@ -218,7 +218,7 @@ func msgCountWaiting(t *conform.ServerT) {
 	t.Note("because other clients may come or go in between.")
 	var before, after int
 	for range rounds {
-		alice, bob := t.Connect("alice"), t.Connect("bob")
+		alice, bob := chatter(t, "alice"), chatter(t, "bob")
 		before = countOf(t, alice)
 		bob.PassOver(isMessage)
 		mode(bob, "sync")
@@ -246,7 +246,7 @@ func inboxAfterAsync(t *conform.ServerT) {
 
 // inboxKeeps has this many speakers publish ten messages each.
 func inboxKeeps(t *conform.ServerT, speakers int) {
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	mode(alice, "sync")
 	var want []string
 	for i := range t.UpTo(speakers, "speakers") {
@@ -316,10 +316,10 @@ func inboxBelongsToConnection(t *conform.ServerT) {
 // because some servers store no more.
 func switchLosesNothing(t *conform.ServerT) {
 	t.Note("Eight speakers publish ten numbered messages each, one speaker after the other. Meanwhile alice switches her mode and reads her inbox.")
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	s := &switched{heard: make(map[string]int), last: make(map[string]int)}
 	for i := range t.UpTo(8, "speakers") {
-		speaker := t.Connect(fmt.Sprintf("speaker%d", i+1))
+		speaker := chatter(t, fmt.Sprintf("speaker%d", i+1))
 		speaker.PassOver(isMessage)
 		var lines, want []string
 		for number := range 10 {

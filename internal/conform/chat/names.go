@@ -185,8 +185,7 @@ func loginAccepted(t *conform.ServerT) {
 }
 
 func speaksWithoutLogin(t *conform.ServerT) {
-	peers := room(t, "alice", "bob")
-	alice, bob, text := peers[0], peers[1], t.Text("I have no name")
+	alice, bob, text := t.Connect("alice"), chatter(t, "bob"), t.Text("I have no name")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + text)
 	alice.Expect(msgok.Because(func(got string) string { return whyRefused(t, alice, got) }))
@@ -221,7 +220,7 @@ func numberOf(t *conform.ServerT, p, listener *conform.Peer) int {
 }
 
 func givenNameNew(t *conform.ServerT) {
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	last := 0
 	for _, who := range []string{"bob", "carol", "dave"} {
 		p := t.Connect(who)
@@ -237,7 +236,7 @@ func givenNameNew(t *conform.ServerT) {
 }
 
 func givenNameSkipsTaken(t *conform.ServerT) {
-	if t.Learned("msg-reaches-others") == spacedNames {
+	if t.Learned("msg-reaches-others") != "" {
 		t.Skip("it requires given names that a login could take: see msg-reaches-others")
 	}
 	peers := room(t, "alice", "bob")
@@ -406,7 +405,7 @@ func renameFrees(t *conform.ServerT) {
 
 func failedLoginChangesNothing(t *conform.ServerT) {
 	peers := members(t, "alice", "bob")
-	alice, bob, carol := peers[0], peers[1], t.Connect("carol")
+	alice, bob, carol := peers[0], peers[1], chatter(t, "carol")
 	bob.Ignore()
 	for _, bad := range []string{bob.Name, "not a name"} {
 		alice.Send("login " + bad)

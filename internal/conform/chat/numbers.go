@@ -145,7 +145,7 @@ const (
 )
 
 func inboxLimits(t *conform.ServerT) {
-	alice, bob := t.Connect("alice"), member(t, "bob")
+	alice, bob := chatter(t, "alice"), member(t, "bob")
 	mode(alice, "sync")
 	mode(bob, "sync")
 	// A server may limit an inbox for only one kind of messages. So each kind is the last for somebody.
@@ -211,7 +211,7 @@ func whisperAll(t *conform.ServerT, who string, to *conform.Peer, texts []string
 // returns the texts.
 func fill(t *conform.ServerT, who string, speakers int, text func(number int) string) (sent []string) {
 	for i := range t.AllOf(speakers, "speakers") {
-		speaker := t.Connect(fmt.Sprintf("%s%d", who, i+1))
+		speaker := chatter(t, fmt.Sprintf("%s%d", who, i+1))
 		speaker.PassOver(isMessage)
 		var lines []string
 		for range 10 {
@@ -249,7 +249,7 @@ func newest(t *conform.ServerT, p *conform.Peer, want []string) (all []string) {
 // spamSecond only sends messages whose verdict does not depend on the server's clock. They
 // are sent more than a second after an answer, or answered within a second of the first.
 func spamSecond(t *conform.ServerT) {
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	alice.PassOver(isMessage)
 	t.Note("Alice publishes ten messages at once, and ten more when the last of them is a second old.")
 	for range 2 {
@@ -258,7 +258,7 @@ func spamSecond(t *conform.ServerT) {
 	}
 	t.Note("Bob publishes one message, and nine later. When only the first is a second old, he may publish one more, but not two.")
 	for attempt, ms := range []time.Duration{950, 900, 800, 700} { // a busy machine needs a wider margin
-		bob := t.Connect(fmt.Sprintf("bob%d", attempt+1))
+		bob := chatter(t, fmt.Sprintf("bob%d", attempt+1))
 		bob.PassOver(isMessage)
 		lets(t, bob, "early")
 		t.Pause(time.Second - ms*time.Millisecond + conform.Silence)

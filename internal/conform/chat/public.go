@@ -84,33 +84,83 @@ func msgReachesOthers(t *conform.ServerT) {
 				return "it forwards only the text, without `msg` and the sender's name"
 			case strings.HasSuffix(got, first):
 				return "it splits the line at every space and forwards only the first word of the text"
+			case got == "msg  "+text:
+				return overlookEmptyName(t)
+			case publicMessage(text).Is(withoutColon(got)):
+				t.Overlook(conform.Habit{Says: "messages in the form `SENDER: TEXT`", Read: withoutColon})
+				return "it formats messages for people, with a colon: that is the job of clients"
 			}
 			if why := overlookSpacedName(t, strings.TrimSuffix(got, text)); why != "" {
 				return why
 			}
-			return overlookPadding(t, got, text)
-		}))
+			return overlookPadding(t, peers[1], peers[2], got, text)
+		}).IfMissing(func(string) string { return overlookGuests(t, peers[0], p) }))
 	}
 }
 
+// The lessons of msg-reaches-others.
+const (
+	oddNames   = "odd names"   // given names are empty or contain a space
+	onlyLogins = "only logins" // messages need a login
+)
+
+// overlookGuests explains a missing message if the next one arrives after both clients have logged in.
+// The clients of other checks then log in first: see [chatter].
+func overlookGuests(t *conform.ServerT, from, to *conform.Peer) string {
+	if t.Step() < loginFrom || from.IsEnded() || to.IsEnded() || to.Pending() != "" {
+		return ""
+	}
+	from.Send("msg " + t.Text("once more")) // the first one may have been too early
+	t.Pause(conform.Silence)
+	t.Note("Both clients log in and try again.")
+	from.Send("login " + from.Name)
+	to.Send("login " + to.Name)
+	if line, _ := to.Line(t.Timeout()); line != "loginok" {
+		return ""
+	}
+	text := t.Text("with a login")
+	from.Send("msg " + text)
+	if line, _ := to.Line(t.Timeout()); !publicMessage(text).Is(line) {
+		return ""
+	}
+	t.Learn(onlyLogins)
+	t.Overlook(conform.Habit{Says: "that messages need a login"})
+	return "it forwards messages only after a login"
+}
+
+var withColon = regexp.MustCompile(`^(?:(priv)?msg )?(\w+): ?`)
+
+// withoutColon corrects a message such as "bob: hello" or "msg bob:hello".
+func withoutColon(line string) string { return withColon.ReplaceAllString(line, "${1}msg $2 ") }
+
+// overlookEmptyName lets other checks read a name in messages that have none.
+func overlookEmptyName(t *conform.ServerT) string {
+	t.Learn(oddNames)
+	empty := regexp.MustCompile(`^msg  `)
+	t.Overlook(conform.Habit{Says: "empty given names", Read: func(line string) string { return empty.ReplaceAllString(line, "msg (empty) ") }})
+	return "the name of a client without a login is empty"
+}
+
 // overlookPadding explains a message with something before or after its text, such as a space, the
-// command or quotes. Other checks then read messages without that.
-func overlookPadding(t *conform.ServerT, got, text string) string {
+// command or quotes. Other checks then read messages without that, if the message of another client has it too.
+func overlookPadding(t *conform.ServerT, from, to *conform.Peer, got, text string) string {
 	found := regexp.MustCompile(`^msg \S+ ([ -~]{0,40})` + regexp.QuoteMeta(text) + `([ -~]{0,40})$`).FindStringSubmatch(got)
 	if found == nil {
 		return ""
 	}
-	form := func(padding string) string { return digits.ReplaceAllString(regexp.QuoteMeta(padding), `\d+`) } // it may be a time
-	padded := regexp.MustCompile(`^((?:priv)?msg \S+ )` + form(found[1]) + `(.*)` + form(found[2]) + `$`)
-	t.Overlook(conform.Habit{Says: "the addition to each text", Read: func(line string) string { return padded.ReplaceAllString(line, "$1$2") }})
+	padded := regexp.MustCompile(`^((?:priv)?msg \S+ )` + conform.Form(found[1]) + `(.*)` + conform.Form(found[2]) + `$`)
+	read := func(line string) string { return padded.ReplaceAllString(line, "$1$2") }
+	reply := t.Text("fine")
+	from.Send("msg " + reply)
+	to.PassOver(func(line string) bool { return strings.Contains(line, text) })
+	if line, _ := to.Line(t.Timeout()); publicMessage(reply).Is(read(line)) {
+		t.Overlook(conform.Habit{Says: "the addition to each text", Read: read})
+	}
 	if found[1]+found[2] == " " {
 		return "it adds a space before or after the text"
 	}
 	return "it adds something to the text: clients take everything after the name's first word for the text"
 }
-
-// spacedNames is the lesson of msg-reaches-others if given names contain a space.
-const spacedNames = "spaced names"
 
 // overlookSpacedName explains a message that begins like "msg User 1 " or "msg ('127.0.0.1', 4711) ". Other
 // checks then read such names without their space.
@@ -119,7 +169,7 @@ func overlookSpacedName(t *conform.ServerT, start string) string {
 	if found == nil {
 		return ""
 	}
-	t.Learn(spacedNames)
+	t.Learn(oddNames)
 	spaced := regexp.MustCompile(`( ` + regexp.QuoteMeta(found[1]) + `) (#?\d)`)
 	t.Overlook(conform.Habit{Says: "the space in given names", Read: func(line string) string { return spaced.ReplaceAllString(line, "$1$2") }})
 	return "its given names contain a space, so clients take the number for a part of the text"
@@ -150,7 +200,7 @@ func overlookNoNumber(t *conform.ServerT) string {
 }
 
 func msgAnswered(t *conform.ServerT) {
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + t.Text("is anybody here?"))
 	line := alice.Expect(msgok.Because(func(got string) string {
@@ -310,7 +360,7 @@ func msgCountAlone(t *conform.ServerT) {
 }
 
 func msgGivenName(t *conform.ServerT) {
-	peers := room(t, "alice", "bob", "carol")
+	peers := []*conform.Peer{chatter(t, "alice"), t.Connect("bob"), t.Connect("carol")}
 	var names []string
 	for _, speaker := range peers[1:] {
 		text := t.Text("who am I?")
@@ -333,7 +383,7 @@ func msgGivenName(t *conform.ServerT) {
 }
 
 func msgSenderName(t *conform.ServerT) {
-	alice, bob := member(t, "alice"), t.Connect("bob")
+	alice, bob := member(t, "alice"), chatter(t, "bob")
 	text := t.Text("it is me")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + text)

@@ -19,7 +19,7 @@ var segments = []*conform.Check{
 		Title: "A public message that is split at any place arrives whole", Hint: oneRead,
 		Needs: []string{"msg-reaches-others"},
 		TestServer: func(t *conform.ServerT) {
-			splitMessages(t, t.Connect, everywhere, func(from, _ string) string { return "msg " + from + " hello" })
+			splitMessages(t, chatters(t), everywhere, func(from, _ string) string { return "msg " + from + " hello" })
 		},
 	},
 	{
@@ -59,7 +59,7 @@ var segments = []*conform.Check{
 		Hint:  "Decode whole lines, not the result of one read. A UTF-8 character has up to four bytes, and the split may be between them.",
 		Needs: []string{"msg-reaches-others", "text-letters"},
 		TestServer: func(t *conform.ServerT) {
-			splitMessages(t, t.Connect, insideCharacters, func(from, _ string) string { return "msg " + from + " æøå 你好 👋" })
+			splitMessages(t, chatters(t), insideCharacters, func(from, _ string) string { return "msg " + from + " æøå 你好 👋" })
 		},
 	},
 	{

@@ -178,7 +178,7 @@ func spamEleventhRefused(t *conform.ServerT) {
 	got, slow := "", false
 	for i, who := range []string{"alice", "bob", "carol"} {
 		began := time.Now()
-		got = burst(t, t.Connect(who))
+		got = burst(t, chatter(t, who))
 		slow = time.Since(began) >= time.Second
 		if !msgok.Is(got) || !slow && (i > 0 || !t.Course()) {
 			break
@@ -204,8 +204,8 @@ func spamEleventhRefused(t *conform.ServerT) {
 }
 
 func spamRefusedNotDelivered(t *conform.ServerT) {
-	bob := t.Connect("bob")
-	alice := blocked(t, t.Connect)
+	bob := chatter(t, "bob")
+	alice := blocked(t, chatters(t))
 	answered := stillRefused(t, alice, "once more")
 	for _, line := range hears(t, bob) {
 		if strings.HasSuffix(line, t.Text(fmt.Sprintf("%s %d", alice.Who, rate+1))) || strings.HasSuffix(line, t.Text("once more")) {
@@ -246,7 +246,7 @@ func lets(t *conform.ServerT, p *conform.Peer, text string) {
 }
 
 func spamBlockEnds(t *conform.ServerT) {
-	alice := blocked(t, t.Connect)
+	alice := blocked(t, chatters(t))
 	t.Note("Alice sends nothing for %v, then ten messages at once.", afterBlock(t))
 	t.Pause(afterBlock(t))
 	began := time.Now()
@@ -275,7 +275,7 @@ func refusesOneMore(t *conform.ServerT, p *conform.Peer, began time.Time) {
 }
 
 func spamBlockNotProlonged(t *conform.ServerT) {
-	alice := blocked(t, t.Connect)
+	alice := blocked(t, chatters(t))
 	late := t.SpamBlock() * 7 / 10
 	t.Note("After %v, within the block of %v, alice sends another message.", late, t.SpamBlock())
 	t.Pause(late)
@@ -333,7 +333,7 @@ func keepsTrying(t *conform.ServerT, p block) {
 func roundedUp(d time.Duration) int { return max(1, int(math.Ceil(d.Seconds()))) }
 
 func spamSteadyTalk(t *conform.ServerT) {
-	alice := t.Connect("alice")
+	alice := chatter(t, "alice")
 	alice.PassOver(isMessage)
 	for i := range rate + 2 {
 		if i > 0 {
@@ -368,13 +368,14 @@ func spamCommandsDuringBlock(t *conform.ServerT) {
 }
 
 func spamBlockIsForOne(t *conform.ServerT) {
-	blocked(t, t.Connect)
-	bob := t.Connect("bob")
+	blocked(t, chatters(t))
+	bob := chatter(t, "bob")
 	bob.PassOver(isMessage)
 	lets(t, bob, "it was not me")
 }
 
 func spamLoginLiftsNothing(t *conform.ServerT) {
+	requireGuests(t)
 	alice := blocked(t, t.Connect)
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
@@ -396,6 +397,7 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 }
 
 func spamCountsMessages(t *conform.ServerT) {
+	requireGuests(t)
 	if t.Learned("msg-answered") == noAnswer {
 		t.Skip("it requires `msgok`, which never comes: see msg-answered")
 	}

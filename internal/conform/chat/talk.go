@@ -31,12 +31,36 @@ func isMessage(line string) bool {
 func room(t *conform.ServerT, who ...string) []*conform.Peer {
 	peers := make([]*conform.Peer, len(who))
 	for i, name := range who {
-		peers[i] = t.Connect(name)
+		peers[i] = chatter(t, name)
 	}
 	if t.Step() < answersFrom {
 		awaitMembers(t, len(peers))
 	}
 	return peers
+}
+
+// chatter connects a client whose login does not matter to the check. It logs in only if the
+// server's messages need that.
+func chatter(t *conform.ServerT, who string) *conform.Peer { return chatters(t)(who) }
+
+// chatters returns the function that connects such clients.
+func chatters(t *conform.ServerT) func(who string) *conform.Peer {
+	if needsLogins(t) {
+		return t.Login
+	}
+	return t.Connect
+}
+
+// requireGuests skips a check whose clients must chat without a login, if they cannot.
+func requireGuests(t *conform.ServerT) {
+	if needsLogins(t) {
+		t.Skip("it requires messages without a login: see msg-reaches-others")
+	}
+}
+
+// needsLogins reports whether messages need a login. It is false in a repeat of msg-reaches-others.
+func needsLogins(t *conform.ServerT) bool {
+	return t.Overlooks("msg-reaches-others") && t.Learned("msg-reaches-others") == onlyLogins
 }
 
 // awaitMembers gives the server time to add n clients, if no answer can show that. A JVM is slow for

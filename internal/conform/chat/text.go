@@ -195,7 +195,7 @@ func replacedInInbox(t *conform.ServerT, harmful string) {
 	if t.Step() < conform.ExtraStep {
 		return
 	}
-	carol, dave := t.Connect("carol"), t.Connect("dave")
+	carol, dave := chatter(t, "carol"), chatter(t, "dave")
 	try := func(p *conform.Peer, command string) {
 		p.Ignore()
 		p.TrySend(command + "\n")

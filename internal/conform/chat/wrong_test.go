@@ -366,6 +366,9 @@ func (w *wrong) say(g *guest, text string) string {
 		return "msgerr spam"
 	}
 	line, n := "msg "+g.name+" "+text, 0
+	if w.flaw == "repeats-the-start" {
+		line += " " + text[:1]
+	}
 	others := slices.Clone(w.guests)
 	if w.flaw == "two-orders" {
 		w.sayAnyhow(g, others, line)

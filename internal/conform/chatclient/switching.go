@@ -111,6 +111,18 @@ func showsBoth(t *conform.ClientT, from int, message, answer string) bool {
 // overlookInstead makes the other checks read a wrong word, such as async, as sync. It
 // must not be a command that they expect.
 func overlookInstead(t *conform.ClientT, sent string) {
+	if rest, ok := strings.CutPrefix(sent, "sync "); ok { // such as null, which other commands get too
+		t.Overlook(conform.Habit{
+			Says: conform.Quote(rest) + " after a command",
+			Read: func(line string) string {
+				if command, argument, _ := strings.Cut(line, " "); strings.TrimSpace(argument) == rest {
+					return command + strings.TrimPrefix(argument, rest)
+				}
+				return line
+			},
+		})
+		return
+	}
 	taken := func(c command) bool { return strings.HasPrefix(c.line+" ", sent+" ") }
 	if sent == "" || strings.Contains(sent, " ") || slices.ContainsFunc(commands(t), taken) {
 		return

@@ -26,6 +26,11 @@ var request = regexp.MustCompile(`^([0-9]+\+[0-9]+)\r?$`)
 // and nothing could interrupt it.
 func isRequest(line string) bool { return len(line) <= proto.MaxLine && request.MatchString(line) }
 
+// withoutSpaces removes the spaces around a request and around its plus.
+func withoutSpaces(line string) string {
+	return strings.Replace(strings.TrimSpace(line), " + ", "+", 1)
+}
+
 // ClientChecks returns the checks of warm-up clients. They act as the server in the
 // assignment's scripted test.
 func ClientChecks() []*conform.Check {
@@ -56,6 +61,9 @@ var scriptChecks = []*conform.Check{
 			if line, ok := p.Line(t.Timeout()); ok && isRequest(line) {
 				return
 			} else if ok {
+				if isRequest(withoutSpaces(line)) {
+					t.Overlook(conform.Habit{Says: "the spaces in requests", Read: withoutSpaces})
+				}
 				t.Fail(conform.WrongLine, "two numbers with a plus between them", "it sent %s", conform.Quote(line+"\n"))
 			}
 			if isRequest(p.Pending()) {

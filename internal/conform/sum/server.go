@@ -3,6 +3,7 @@ package sum
 import (
 	"cmp"
 	"math/big"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -76,10 +77,11 @@ func looseAsk(t *conform.ServerT, p *conform.Peer, first bool, a, b *big.Int) {
 	p.Send(request)
 	for line := range p.Lines(t.Timeout()) { // an empty line is not an answer but an extra newline
 		switch {
-		case strings.TrimSpace(line) == sum:
+		case strings.TrimSuffix(strings.Trim(line, "\r"), " ") == sum:
 			return
 		case strings.TrimSpace(line) != "":
-			t.FailBecause(cmp.Or(whySum(a, b, line), whyAlways(t, p, line)), conform.WrongLine, conform.Quote(sum+"\n"), "%s got %s", p.Who, conform.Quote(line+"\n"))
+			t.FailBecause(cmp.Or(overlookPadding(t, p, sum, line), whySum(a, b, line), whyAlways(t, p, line)), conform.WrongLine,
+				conform.Quote(sum+"\n"), "%s got %s", p.Who, conform.Quote(line+"\n"))
 		}
 	}
 	if p.Pending() == sum {
@@ -87,6 +89,23 @@ func looseAsk(t *conform.ServerT, p *conform.Peer, first bool, a, b *big.Int) {
 	}
 	p.Expect(conform.Exactly(sum).IfMissing(func(string) string { return whyNoMore(t, p, first) })) // fails with the reason
 	t.Fail(conform.Timeout, conform.Quote(sum+"\n"), "it came to %s later than after %v", p.Who, t.Timeout())
+}
+
+// overlookPadding explains an answer with something before or after the sum, such as "5.0". If a
+// second answer has the same form, other checks read only the sum.
+func overlookPadding(t *conform.ServerT, p *conform.Peer, sum, got string) string {
+	found := regexp.MustCompile(`^([ -~]{0,40})\b` + sum + `\b([ -~]{0,40}?) ?\r?$`).FindStringSubmatch(got)
+	if found == nil {
+		return ""
+	}
+	padded := regexp.MustCompile(`^` + conform.Form(found[1]) + `(\d+)` + conform.Form(found[2]) + `( ?\r?)$`)
+	read := func(line string) string { return padded.ReplaceAllString(line, "$1$2") }
+	p.Send("20+30")
+	if line, _ := p.Line(t.Timeout()); strings.TrimSpace(read(line)) != "50" {
+		return ""
+	}
+	t.Overlook(conform.Habit{Says: "everything around each sum", Read: read})
+	return "it sends more than the digits of the sum: clients take the whole line for an integer"
 }
 
 // whyNoMore explains why a client gets no answer.
@@ -121,6 +140,10 @@ func lineEnd(t *conform.ServerT) {
 	case 0:
 		t.Skip("it does not answer: see sum-adds")
 	case 1:
+		if strings.HasSuffix(lines[0], " ") {
+			t.Overlook(conform.EndingIn(" ", "the space at the end of each line"))
+			t.FailBecause("it puts a space at the end of each line", conform.WrongLine, conform.Quote("5\n"), "alice got %s", conform.Quote(lines[0]+"\n"))
+		}
 	default:
 		t.Fail(conform.ExtraLine, "one line", "after %s, alice got %s", conform.Quote(lines[0]+"\n"), conform.Quote(lines[1]+"\n"))
 	}

@@ -39,6 +39,8 @@ func (c *menuClient) send(command, arguments string) error {
 		end = ""
 	case c.has("client-forgets-to-flush"):
 		return nil
+	case c.has("client-appends-null") && !strings.Contains(line, " "):
+		line += " null"
 	case c.has("client-writes-crlf"):
 		end = "\r\n"
 	case c.has("client-writes-two-newlines"):

@@ -18,7 +18,7 @@ func (c *chat) msg(m *member, text string) string {
 	if refused, answer := c.isSpam(m); refused {
 		return answer
 	}
-	reached := c.publish(m, "msg "+m.name+" "+c.clean(text))
+	reached := c.publish(m, c.heading(m)+c.clean(text))
 	switch {
 	case c.has("forgets-msgok"):
 		return silence
@@ -48,6 +48,17 @@ func (c *chat) msg(m *member, text string) string {
 		return fmt.Sprintf("msgok %d users have it", reached)
 	}
 	return fmt.Sprintf("msgok %d", reached)
+}
+
+// heading returns what precedes the text of a public message.
+func (c *chat) heading(from *member) string {
+	switch {
+	case c.has("empty-given-names") && !from.authorized:
+		return "msg  "
+	case c.has("name-and-colon"):
+		return from.name + ": "
+	}
+	return "msg " + from.name + " "
 }
 
 // privmsg sends a private message (P-51), after the checks of P-52.
@@ -143,7 +154,7 @@ func (c *chat) publish(from *member, line string) (reached int) {
 			from.lost = true // as an exception ends the thread in Java and C#
 			return reached
 		}
-		if c.has("skips-after-a-departure") && c.losesBefore(m) {
+		if c.has("skips-after-a-departure") && c.losesBefore(m) || c.has("login-before-hearing") && !m.authorized {
 			continue
 		}
 		switch {
@@ -294,6 +305,8 @@ func (c *chat) lineEnd() string {
 		return "\r"
 	case c.has("writes-crlf"):
 		return "\r\n"
+	case c.has("writes-a-nul"):
+		return "\n\x00"
 	case c.has("writes-a-space"):
 		return " \n"
 	}

@@ -34,6 +34,7 @@ var chatFlaws = []flaw{
 	{"writes-a-bare-cr", proto.P2, "line-end", "sends LF and CR after each line, so that the next line begins with a CR"},
 	{"writes-cr-for-lf", proto.P2, "line-end", "ends each line with a CR instead of an LF"},
 	{"writes-a-space", proto.P2, "line-end", "adds a space at the end of each line"},
+	{"writes-a-nul", proto.P43, "answers", "also sends the NUL at the end of each C string"},
 	{"tears-lines", proto.P2, "crowd-whole-lines", "writes from several threads without a lock, so that lines get mixed"},
 
 	// Names.
@@ -84,6 +85,9 @@ var chatFlaws = []flaw{
 	{"space-after-text", proto.P50, "msg-reaches-others", "joins the words of a text with a space after each"},
 	{"command-in-text", proto.P50, "msg-reaches-others", "repeats the word msg before each text"},
 	{"space-in-given-names", proto.P50, "msg-reaches-others", "gives names such as Anonymous 1, whose number looks like text"},
+	{"name-and-colon", proto.P50, "msg-reaches-others", "forwards messages as bob: hello"},
+	{"empty-given-names", proto.P50, "msg-reaches-others", "leaves the name of a client empty until its login"},
+	{"login-before-hearing", proto.P50, "msg-reaches-others", "forwards messages only to clients that have logged in"},
 	{"login-before-speaking", proto.P20, "speaks-without-login", "requires a login for public messages"},
 	{"says-nothing-at-all", proto.P50, "msg-without-text", "accepts a message without a text"},
 	{"echoes", proto.P50, "msg-not-to-sender", "sends a message to its sender too"},

@@ -153,10 +153,18 @@ func (s sum) answer(request string) string {
 		}
 	}
 	switch {
+	case s.has("sum-writes-point-zero") && answer != noSum:
+		return answer + ".0\n"
+	case s.has("sum-repeats-the-request") && answer != noSum:
+		return request + " = " + answer + "\n"
 	case s.has("sum-forgets-the-newline"):
 		return answer
 	case s.has("sum-prompts"):
 		return answer + "\n" + prompt
+	case s.has("sum-writes-a-space"):
+		return answer + " \n"
+	case s.has("sum-writes-a-bom"):
+		return "\ufeff" + answer + "\n"
 	case s.has("sum-writes-crlf"):
 		return answer + "\r\n"
 	case s.has("sum-writes-two-newlines"):

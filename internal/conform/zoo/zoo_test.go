@@ -74,7 +74,8 @@ var overlooked = []string{
 	"greets", "prompts", "help-in-two-lines", "writes-crlf", "writes-two-newlines", "writes-a-space", "repeats-the-name",
 	"capital-help", "rewords-the-error", "invents-an-error", "rewords-a-refusal", "rewords-the-recipient-error", "adds-words-to-msgok",
 	"writes-cr-for-lf", "forgets-the-private-msgok", "space-before-text", "space-after-text", "command-in-text",
-	"sum-greets", "sum-prompts", "sum-writes-crlf", "sum-writes-two-newlines",
+	"sum-greets", "sum-prompts", "sum-writes-crlf", "sum-writes-two-newlines", "sum-writes-point-zero", "sum-repeats-the-request",
+	"sum-writes-a-space", "sum-writes-a-bom", "sumclient-adds-spaces", "writes-a-nul", "name-and-colon", "client-appends-null",
 	"client-connects-once", "client-shouts-login", "client-logs-in-twice", "client-asks-for-messages", "client-hides-senders",
 }
 
@@ -150,6 +151,26 @@ func decided(t *testing.T, m *zoo.Mistake, opts conform.Options, r conform.Resul
 		}
 	}
 	return r
+}
+
+// A server that treats clients without a login wrongly still gets the checks of its messages.
+func TestOverlookedGuests(t *testing.T) {
+	long(t)
+	only := []string{"cut-msg", "long-line-1000", "msg-sender-name", "half-close"}
+	for _, name := range []string{"empty-given-names", "login-before-hearing", "login-before-speaking"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m, err := zoo.Find(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, r := range run(t, m, conform.Options{Only: only, Timeout: impatience}).Results {
+				if got, _ := r.Points(); (got == 0) != (r.Check.ID == "msg-reaches-others") && r.Check.Points > 0 {
+					t.Error(describe(r))
+				}
+			}
+		})
+	}
 }
 
 // A client without sync still gets all checks that do not need it.
