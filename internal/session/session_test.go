@@ -92,6 +92,19 @@ func TestIdle(t *testing.T) {
 	p.ends(session.Gone, session.Idle)
 }
 
+// The driver does not read while lines wait for their turn, so the peer cannot show that it is there.
+func TestTurnIsNotIdle(t *testing.T) {
+	r := newRoom(t)
+	p := r.join()
+	r.later(session.Rename)
+	p.send("login bob\nhelp\nhelp\n")
+	p.Session.Replied(r.now, session.Reply{})
+	r.pass(time.Second)
+	p.TakeTurn(r.now, 1)
+	p.heard()
+	p.timeout(time.Hour)
+}
+
 // A peer that takes nothing for ten seconds although output waits is disconnected. Each
 // byte that it takes restarts the timeout.
 //
