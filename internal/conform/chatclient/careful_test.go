@@ -34,6 +34,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		return keys.Text()
 	}
 	ask := func(command string) string {
+		if name == "careful-formats" {
+			command = fmt.Sprintf("%s"+command, "")
+		}
 		fmt.Fprintln(conn, command)
 		answer, _ := answers.ReadString('\n')
 		if name == "careful-never-equal" {
@@ -85,6 +88,8 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 			if fmt.Fprint(screen, answer); name == "careful-asking" && answer != "loginok\n" {
 				read("Try again? (y/n)\n")
 			}
+		case "4":
+			fmt.Fprint(screen, ask("msg "+read("Text: ")))
 		case "5":
 			if to, text := read("To: "), read("Text: "); strings.Contains(strings.ToLower(ask("users")), strings.ToLower(to)) {
 				fmt.Fprint(screen, ask("privmsg "+to+" "+text))
@@ -155,6 +160,7 @@ func TestSlipsAreNamed(t *testing.T) {
 		{"careful", "client-inbox-kinds", conform.Failed, "look the same"},
 		{"careful", "client-inbox-words", conform.Passed, ""},
 		{"careful-formats", "client-inbox-words", conform.Failed, "%!"},
+		{"careful-formats", "client-public", conform.Failed, "%!"},
 		{"careful", "client-login-refused", conform.Passed, ""},
 		{"careful-never-equal", "client-login-refused", conform.Remark, "“loginok” for a refusal"},
 		{"careful-never-equal", "client-modeok", conform.Remark, "“modeok” for a refusal"},

@@ -29,7 +29,7 @@ func talking() []*conform.Check {
 
 func public(t *conform.ClientT) {
 	p := loggedIn(t)
-	text := t.Text("Hello  to all of you, how is it going")
+	text := t.Text("Hello  to 100% of you, how is it going") // printf must not take it for a format
 	for range 2 {
 		t.Choose("public", text)
 		p.Expect(sends("msg " + text).Because(func(got string) string { return whyOther(got, "msg ", text) }))
