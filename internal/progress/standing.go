@@ -1,6 +1,7 @@
 package progress
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -161,7 +162,7 @@ func (p *Program) checks(step int, wanted func(*conform.Check) bool) []*conform.
 func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, opts conform.Options) (*conform.Report, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	open := slices.SortedStableFunc(slices.Values(checks), func(a, b *conform.Check) int { return a.Step - b.Step })
+	open := s.Program.basicsFirst(checks)
 	known := make(map[*conform.Check]*conform.Result)
 	var first []conform.Result
 	opts.Progress = func(result conform.Result) {
@@ -189,6 +190,20 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	}
 	run.Results, run.Broken, run.Overlooked = first, "", nil
 	return run, nil
+}
+
+// basicsFirst sorts checks by their steps. Among those that run at the same time, the most needed one
+// comes first, because the failures of others often follow from it.
+func (p *Program) basicsFirst(checks []*conform.Check) []*conform.Check {
+	needed := make(map[string]int)
+	for _, c := range catalog.For(p.Part) {
+		for _, id := range c.Needs {
+			needed[id]++
+		}
+	}
+	return slices.SortedStableFunc(slices.Values(checks), func(a, b *conform.Check) int {
+		return cmp.Or(a.Step-b.Step, cmp.Compare(a.Phase, b.Phase), needed[b.ID]-needed[a.ID])
+	})
 }
 
 // note records whether the latest run of a check was skipped.

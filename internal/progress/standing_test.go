@@ -144,6 +144,14 @@ func TestWrongLineEndsAreNoMissingEcho(t *testing.T) {
 	}
 }
 
+// One slip fails several checks of a step. The others would blame recv() or a global variable.
+func TestCauseComesBeforeConsequences(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 18, `f"msg {self.name} {text}"`, `f"msg {self.name}: {text}"`)
+	s.check(conform.Server, 0, "msg-sender-name")
+}
+
 // At step 14, only the line to the other clients shows that a server is past the echo.
 func TestWrongForwardingIsNoMissingEcho(t *testing.T) {
 	t.Parallel()

@@ -303,13 +303,13 @@ func (r *Report) step(e *entry) int {
 	return e.Check.Step
 }
 
-// dependents returns how many checks were skipped because they need a failed one.
+// dependents returns how many checks need a failed one, and were skipped or had to overlook it.
 func (r *Report) dependents(e *entry) (n int) {
 	if e.Status != conform.Failed {
 		return 0
 	}
 	for i := range r.run.Results {
-		if other := &r.run.Results[i]; other.Status == conform.Skipped && slices.Contains(other.Check.Needs, e.Check.ID) {
+		if other := &r.run.Results[i]; (other.Status == conform.Skipped || e.Habit != nil) && slices.Contains(other.Check.Needs, e.Check.ID) {
 			n++
 		}
 	}
