@@ -56,7 +56,7 @@ func (m *model) choose(key tea.KeyPressMsg) {
 	case name == "enter":
 		found, args := m.matches(query)
 		if len(found) == 0 { // as a draft, it could go to everyone
-			m.notice = m.bad.of("no such command")
+			m.notice = m.bad.of("no such command; Home and ? make it a message")
 			return
 		}
 		m.resume()
