@@ -92,8 +92,14 @@ func (p *Peer) LineEnd() (lines []string) {
 		p.t.FailBecause("it sends a CR after a newline: a client takes that CR for the start of the next line", WrongLine, expected,
 			"%s got %s, then %s", p.Who, Quote(line+"\n"), Quote(rest))
 	}
+	if strings.HasPrefix(p.Pending(), "\x00") { // see [Result.blameInvisible]
+		p.t.Fail(WrongLine, expected, "after a line, %s got %s", p.Who, Quote(p.Pending()))
+	}
 	if strings.HasSuffix(line, "\r") {
 		habit := EndingIn("\r", "the CR at the end of each line")
+		if strings.HasSuffix(line, " \r") {
+			habit = Habit{Says: "spaces and " + habit.Says, Read: func(line string) string { return strings.TrimRight(line, " \r") }}
+		}
 		if blank {
 			habit.Says, habit.Drop = habit.Says+", and empty lines", isEmpty
 		}

@@ -33,3 +33,11 @@ func TestTrailerOfTheFenceAfterAMissingAnswer(t *testing.T) {
 		t.Error("the trailer would count as an answer")
 	}
 }
+
+func TestAnswerWithAColonIsNoMessage(t *testing.T) {
+	for line, want := range map[string]string{"bob: hi": "msg bob hi", "privmsg bob:hi": "privmsg bob hi", "supported: msg": "supported: msg"} {
+		if got := withoutColon(line); got != want {
+			t.Errorf("%q becomes %q", line, got)
+		}
+	}
+}

@@ -16,7 +16,7 @@ var public = []*conform.Check{
 	{
 		ID: "msg-reaches-others", Rule: proto.P50, Also: []proto.Rule{proto.P40}, Step: forwardFrom, Points: 2, Vital: true,
 		Title:      "A public message reaches all other clients at once, as `msg SENDER TEXT`",
-		Hint:       "Iterate over all clients and send to each one except the sender: the word `msg`, the sender's name, the text.",
+		Hint:       "Iterate over all clients, with or without a login, and send to each one except the sender: the word `msg`, the sender's name, the text.",
 		TestServer: msgReachesOthers,
 	},
 	{
@@ -128,10 +128,18 @@ func overlookGuests(t *conform.ServerT, from, to *conform.Peer) string {
 	return "it forwards messages only after a login"
 }
 
-var withColon = regexp.MustCompile(`^(?:(priv)?msg )?(\w+): ?`)
+var (
+	withColon       = regexp.MustCompile(`^(?:(priv)?msg )?(\w+): ?`)
+	answerWithColon = regexp.MustCompile(`^(?i:supported|users|joke|inbox|error|(cmd|login|msg|mode)(ok|err)):`)
+)
 
 // withoutColon corrects a message such as "bob: hello" or "msg bob:hello".
-func withoutColon(line string) string { return withColon.ReplaceAllString(line, "${1}msg $2 ") }
+func withoutColon(line string) string {
+	if answerWithColon.MatchString(line) {
+		return line
+	}
+	return withColon.ReplaceAllString(line, "${1}msg $2 ")
+}
 
 // overlookEmptyName lets other checks read a name in messages that have none.
 func overlookEmptyName(t *conform.ServerT) string {

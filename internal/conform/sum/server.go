@@ -77,7 +77,7 @@ func looseAsk(t *conform.ServerT, p *conform.Peer, first bool, a, b *big.Int) {
 	p.Send(request)
 	for line := range p.Lines(t.Timeout()) { // an empty line is not an answer but an extra newline
 		switch {
-		case strings.TrimSuffix(strings.Trim(line, "\r"), " ") == sum:
+		case strings.TrimSpace(line) == sum:
 			return
 		case strings.TrimSpace(line) != "":
 			t.FailBecause(cmp.Or(overlookPadding(t, p, sum, line), whySum(a, b, line), whyAlways(t, p, line)), conform.WrongLine,
@@ -95,7 +95,7 @@ func looseAsk(t *conform.ServerT, p *conform.Peer, first bool, a, b *big.Int) {
 // second answer has the same form, other checks read only the sum.
 func overlookPadding(t *conform.ServerT, p *conform.Peer, sum, got string) string {
 	found := regexp.MustCompile(`^([ -~]{0,40})\b` + sum + `\b([ -~]{0,40}?) ?\r?$`).FindStringSubmatch(got)
-	if found == nil {
+	if found == nil || found[1] == "-" { // that is another number
 		return ""
 	}
 	padded := regexp.MustCompile(`^` + conform.Form(found[1]) + `(\d+)` + conform.Form(found[2]) + `( ?\r?)$`)
@@ -140,9 +140,9 @@ func lineEnd(t *conform.ServerT) {
 	case 0:
 		t.Skip("it does not answer: see sum-adds")
 	case 1:
-		if strings.HasSuffix(lines[0], " ") {
-			t.Overlook(conform.EndingIn(" ", "the space at the end of each line"))
-			t.FailBecause("it puts a space at the end of each line", conform.WrongLine, conform.Quote("5\n"), "alice got %s", conform.Quote(lines[0]+"\n"))
+		if strings.TrimSpace(lines[0]) != lines[0] {
+			t.Overlook(conform.Habit{Says: "white space around each answer", Read: strings.TrimSpace})
+			t.FailBecause("it puts white space around its answers", conform.WrongLine, conform.Quote("5\n"), "alice got %s", conform.Quote(lines[0]+"\n"))
 		}
 	default:
 		t.Fail(conform.ExtraLine, "one line", "after %s, alice got %s", conform.Quote(lines[0]+"\n"), conform.Quote(lines[1]+"\n"))

@@ -1,6 +1,9 @@
 package sum_test
 
 import (
+	"bufio"
+	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -118,4 +121,39 @@ func TestCauses(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Other checks overlook the wrong form of a sum, but not a wrong number.
+func TestFormsOfASum(t *testing.T) {
+	for form, want := range map[string]conform.Status{
+		"%5d\n": conform.Passed, "%d \r\n": conform.Passed, "%d\n\x00": conform.Passed, "-%d\n": conform.Skipped,
+	} {
+		results := run(t, conform.Options{Address: formatting(t, form), Only: []string{"sum-two-in-one-segment"}}).Results
+		if r := results[len(results)-1]; r.Status != want {
+			t.Errorf("%q: %s %s: %s", form, r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
+// formatting starts a server that sends its sums in a form.
+func formatting(t *testing.T, form string) (address string) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	serve := func(conn net.Conn) {
+		defer conn.Close()
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			var a, b int
+			fmt.Sscanf(lines.Text(), "%d+%d", &a, &b)
+			fmt.Fprintf(conn, form, a+b)
+		}
+	}
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			go serve(conn)
+		}
+	}()
+	return l.Addr().String()
 }
