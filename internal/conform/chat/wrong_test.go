@@ -153,7 +153,7 @@ func (w *wrong) serve(g *guest) {
 		}
 		w.mu.Lock()
 		answer := w.answer(g, line)
-		if answer != "" {
+		if answer != "" || w.flaw == "empty-msgok" {
 			g.out <- answer
 		}
 		if command, ok := strings.CutPrefix(w.flaw, "error-after-"); ok && strings.HasPrefix(line, command) && !strings.Contains(answer, "err") {
