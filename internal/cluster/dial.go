@@ -141,7 +141,7 @@ func (n *remote) connect(ctx context.Context) (err error) {
 		opts = append(opts, nats.UserCredentials(n.opts.Credentials))
 	}
 	if n.opts.CA != "" {
-		opts = append(opts, nats.RootCAs(n.opts.CA))
+		opts = append(opts, nats.ClientTLSConfig(nil, n.opts.trusted))
 	}
 	if n.conn, err = nats.Connect(n.opts.URLs, opts...); err != nil {
 		return err

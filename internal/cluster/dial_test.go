@@ -2,11 +2,17 @@ package cluster_test
 
 import (
 	"context"
+	"encoding/pem"
 	"errors"
 	"net"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	natsserver "github.com/nats-io/nats-server/v2/server"
 
 	"parley/internal/cluster"
 	"parley/internal/hub"
@@ -101,5 +107,30 @@ func TestLongestEntry(t *testing.T) {
 	b.hears("msg " + a.name + " behind it")
 	if entries, err := one.ReadMessages(t.Context(), 2); len(entries) != 1 {
 		t.Errorf("%d entries: %v", len(entries), err)
+	}
+}
+
+func TestCA(t *testing.T) {
+	site := httptest.NewTLSServer(nil) // for its certificate
+	site.Close()
+	secure := runNATS(t, &natsserver.Options{Port: natsserver.RANDOM_PORT, StoreDir: t.TempDir(), TLSConfig: site.TLS})
+	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: site.Certificate().Raw}))
+	for _, c := range []struct{ name, text, url, failure string }{
+		{"usual", certificate, secure.ClientURL(), ""},
+		{"from Notepad", "\ufeff" + certificate, secure.ClientURL(), ""},
+		{"no certificate", "hello", secure.ClientURL(), "contains no PEM certificate"},
+		{"no TLS", certificate, startNATS(t, t.TempDir(), 0).ClientURL(), "secure connection not available"},
+	} {
+		file := filepath.Join(t.TempDir(), "ca.pem")
+		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r, err := cluster.Open(t.Context(), cluster.Options{URLs: c.url, Name: "test", CA: file, Do: newLoop()})
+		if err == nil {
+			r.Close()
+		}
+		if (err == nil) != (c.failure == "") || err != nil && !strings.Contains(err.Error(), c.failure) {
+			t.Errorf("%s: %v", c.name, err)
+		}
 	}
 }

@@ -37,10 +37,13 @@ func startGuardedNATS(t testing.TB, dir string, port int, password string) *nats
 	if port == 0 {
 		port = natsserver.RANDOM_PORT
 	}
-	s, err := natsserver.NewServer(&natsserver.Options{
-		Host: "127.0.0.1", Port: port, JetStream: true, StoreDir: dir, NoLog: true, NoSigs: true,
-		Username: user, Password: password,
-	})
+	return runNATS(t, &natsserver.Options{Port: port, StoreDir: dir, Username: user, Password: password})
+}
+
+func runNATS(t testing.TB, opts *natsserver.Options) *natsserver.Server {
+	t.Helper()
+	opts.Host, opts.JetStream, opts.NoLog, opts.NoSigs = "127.0.0.1", true, true, true
+	s, err := natsserver.NewServer(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
