@@ -447,3 +447,22 @@ func TestPrinted(t *testing.T) {
 		t.Errorf("got %q, want %q", b.String(), want)
 	}
 }
+
+// Within a step, the report begins with the failure that has affected most other checks.
+func TestCauseComesFirst(t *testing.T) {
+	for status, habit := range map[conform.Status]*conform.Habit{conform.Skipped: nil, conform.Passed: greeting.Habit} {
+		run := found()
+		run.Results = []conform.Result{
+			{Check: &conform.Check{ID: "symptom", Step: 14}, Status: conform.Failed},
+			{Check: echo, Status: conform.Failed, Habit: habit},
+			{Check: &conform.Check{ID: "later", Step: 14, Needs: []string{echo.ID}}, Status: status},
+		}
+		var b strings.Builder
+		if err := plainText(full(run))(&b); err != nil {
+			t.Fatal(err)
+		}
+		if before, _, _ := strings.Cut(b.String(), "symptom"); !strings.Contains(before, echo.Title) {
+			t.Errorf("with a %s check:\n%s", status, &b)
+		}
+	}
+}
