@@ -85,7 +85,6 @@ func (p *Peer) LineEnd() (lines []string) {
 	if next, more := p.Line(Silence); more {
 		lines = append(lines, next)
 	}
-	isEmpty := func(line string) bool { return strings.TrimSuffix(line, "\r") == "" }
 	blank := isEmpty(line) || isEmpty(lines[len(lines)-1])
 	if rest := p.Pending(); !blank && strings.Trim(rest, "\r") == "" && rest != "" {
 		p.t.Overlook(Habit{Says: "each CR before a line", Read: func(line string) string { return strings.TrimLeft(line, "\r") }})
@@ -96,22 +95,37 @@ func (p *Peer) LineEnd() (lines []string) {
 		p.t.Fail(WrongLine, expected, "after a line, %s got %s", p.Who, Quote(p.Pending()))
 	}
 	if strings.HasSuffix(line, "\r") {
-		habit := EndingIn("\r", "the CR at the end of each line")
-		if strings.HasSuffix(line, " \r") {
-			habit = Habit{Says: "spaces and " + habit.Says, Read: func(line string) string { return strings.TrimRight(line, " \r") }}
-		}
-		if blank {
-			habit.Says, habit.Drop = habit.Says+", and empty lines", isEmpty
-		}
-		p.t.Overlook(habit)
+		p.t.Overlook(endingOf(line, blank))
 		p.t.FailBecause("it ends lines with CR LF, as println does on Windows", WrongLine, expected, "%s got %s", p.Who, Quote(line+"\n"))
 	}
 	if blank {
-		p.t.Overlook(Habit{Says: "empty lines", Drop: isEmpty})
+		p.t.Overlook(endingOf(line, blank))
 		p.t.FailBecause("it sends two newlines; the second makes an empty line, which a client takes for an answer", ExtraLine, expected,
 			"%s got %s and another newline", p.Who, Quote(strings.Join(lines, "")+"\n"))
 	}
 	return lines
+}
+
+func isEmpty(line string) bool { return strings.TrimSuffix(line, "\r") == "" }
+
+// endingOf returns the habit of a program that ends all lines like this one. blank says whether it also
+// sends empty lines.
+func endingOf(line string, blank bool) (h Habit) {
+	trim := func(line string) string { return strings.TrimRight(line, " \r") }
+	switch {
+	case strings.HasSuffix(line, " \r"):
+		h = Habit{Says: "spaces and the CR at the end of each line", Read: trim}
+	case strings.HasSuffix(line, " "):
+		h = Habit{Says: "spaces at the end of each line", Read: trim}
+	case strings.HasSuffix(line, "\r"):
+		h = EndingIn("\r", "the CR at the end of each line")
+	default:
+		return Habit{Says: "empty lines", Drop: isEmpty}
+	}
+	if blank {
+		h.Says, h.Drop = h.Says+", and empty lines", isEmpty
+	}
+	return h
 }
 
 // whyUnended explains text that no LF has followed. Other checks overlook a CR in its place.

@@ -66,7 +66,8 @@ type Check struct {
 	Unrewarded bool
 
 	// Vital marks the check, at most one of a target, that shows whether a server still
-	// works. If it passes and later fails, checks that need it are skipped.
+	// works. If it passes and later fails, checks that need it are skipped. It runs as early as it
+	// can, and alone: its [Habit] lets the other checks recognise each other's messages.
 	Vital bool
 
 	// One of these runs the check, depending on the target. It ends early if it calls a

@@ -178,9 +178,9 @@ func (r *run) checkVital(suspect, since string) {
 	}
 }
 
-// dependsOnVital reports whether c is the vital check or needs it, directly or not.
-func (r *run) dependsOnVital(c *Check) bool {
-	return c.Vital || slices.ContainsFunc(r.checks, func(need *Check) bool {
-		return slices.Contains(c.Needs, need.ID) && r.dependsOnVital(need)
+// dependsOn reports whether c is the other check or needs it, directly or not.
+func (r *run) dependsOn(c, other *Check) bool {
+	return c == other || slices.ContainsFunc(r.checks, func(need *Check) bool {
+		return slices.Contains(c.Needs, need.ID) && r.dependsOn(need, other)
 	})
 }

@@ -64,6 +64,7 @@ func TestOverlook(t *testing.T) {
 		{"greets with CR LF", "hi\r\n", unknown + "\r\n", "yes\r\n", "", "the first line of each connection; the CR at the end of each line", ""},
 		{"empty lines", "", unknown + "\n\n", "yes\n\n", "", "empty lines", ""},
 		{"empty lines with CR LF", "", unknown + "\r\n\r\n", "yes\r\n\r\n", "", "the CR at the end of each line, and empty lines", ""},
+		{"empty lines after a space", "", unknown + " \n\n", "yes \n\n", "", "spaces at the end of each line, and empty lines", ""},
 		{"CR LF, and something else", "", unknown + "\r\n", "no\r\n", "", "the CR at the end of each line", conform.WrongLine},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -194,5 +195,21 @@ func TestUnanswered(t *testing.T) {
 		if got := run(t, address, silent, c).Results[1]; got.Status != conform.Passed {
 			t.Errorf("%s: %s %s; expected %s", c.ID, got.Status, got.Message, got.Expected)
 		}
+	}
+}
+
+// Messages reach the clients of all checks, so all must know their form from the start.
+func TestVitalCheckRunsFirst(t *testing.T) {
+	var unaware atomic.Bool
+	other := check("other", func(t *conform.ServerT) { unaware.Store(!t.Overlooks("vital")) })
+	first, second := check("first", func(*conform.ServerT) {}), asks("first")
+	vital := check("vital", func(t *conform.ServerT) {
+		t.Overlook(conform.Habit{Says: "the form of messages"})
+		t.Fail(conform.WrongLine, "a message", "it has a colon")
+	})
+	vital.Vital, vital.Needs = true, []string{second.ID}
+	run(t, serve(t, polite(map[string]string{"well?": "yes\n"})), other, first, second, vital)
+	if unaware.Load() {
+		t.Error("a check began before the vital one had ended")
 	}
 }

@@ -118,7 +118,7 @@ func (r *run) together() {
 			continue
 		}
 		all.Go(func() {
-			for _, id := range c.Needs {
+			for _, id := range r.awaited(c) {
 				if ended, ok := r.ended[id]; ok {
 					<-ended
 				}
@@ -130,6 +130,14 @@ func (r *run) together() {
 	}
 	all.Wait()
 	r.checkAlive(nil)
+}
+
+// awaited returns the checks that must end before c begins.
+func (r *run) awaited(c *Check) []string {
+	if vital := r.vital(); vital != nil && !r.dependsOn(vital, c) {
+		return slices.Concat(c.Needs, []string{vital.ID})
+	}
+	return c.Needs
 }
 
 // workers returns how many checks run in parallel: fewer if each starts a program on this
@@ -286,7 +294,7 @@ func (r *run) hindrance(c *Check) Result {
 	case r.dead != "":
 		result.Message = r.dead
 		return result
-	case r.harmed != "" && r.dependsOnVital(c):
+	case r.harmed != "" && r.dependsOn(c, r.vital()):
 		result.Message = r.harmed
 		return result
 	}

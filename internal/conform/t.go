@@ -58,7 +58,7 @@ func (t *T) Text(base string) string { return base + " " + t.token }
 
 // isForeign reports whether a line is a message from another check or user.
 func (t *T) isForeign(line string) bool {
-	return !strings.Contains(line, t.token) && (t.isMessage(line) || t.check.Target == Server && informal.MatchString(line))
+	return !strings.Contains(line, t.token) && t.isMessage(line)
 }
 
 func (t *T) isMessage(line string) bool {

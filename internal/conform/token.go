@@ -3,7 +3,6 @@ package conform
 import (
 	"hash/fnv"
 	"math/rand/v2"
-	"regexp"
 	"strconv"
 )
 
@@ -40,7 +39,3 @@ func Quote(bytes string) string {
 	}
 	return strconv.QuoteToGraphic(bytes)
 }
-
-// informal matches a check's message in the wrong form "Anonymous1: text". Other checks can get one
-// before that habit is known, and would take it for a part of an answer.
-var informal = regexp.MustCompile(`^\w*\d\w*: .*[` + ends + `][` + letters + digits + `]{6}[` + ends + `]`)

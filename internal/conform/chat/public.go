@@ -170,15 +170,15 @@ func overlookPadding(t *conform.ServerT, from, to *conform.Peer, got, text strin
 	return "it adds something to the text: clients take everything after the name's first word for the text"
 }
 
-// overlookSpacedName explains a message that begins like "msg User 1 " or "msg ('127.0.0.1', 4711) ". Other
-// checks then read such names without their space.
+// overlookSpacedName explains a message that begins like "msg User 1 ", "msg Guest 6a78 " or
+// "msg ('127.0.0.1', 4711) ". Other checks then read such names without their space.
 func overlookSpacedName(t *conform.ServerT, start string) string {
-	found := regexp.MustCompile(`^msg (\pL+|\('[[:xdigit:].:]+',) #?\d+\)? $`).FindStringSubmatch(start)
+	found := regexp.MustCompile(`^msg (\pL+|\('[[:xdigit:].:]+',) #?[[:xdigit:]]+\)? $`).FindStringSubmatch(start)
 	if found == nil {
 		return ""
 	}
 	t.Learn(oddNames)
-	spaced := regexp.MustCompile(`( ` + regexp.QuoteMeta(found[1]) + `) (#?\d)`)
+	spaced := regexp.MustCompile(`( ` + regexp.QuoteMeta(found[1]) + `) (#?[[:xdigit:]]+)\b`)
 	t.Overlook(conform.Habit{Says: "the space in given names", Read: func(line string) string { return spaced.ReplaceAllString(line, "$1$2") }})
 	return "its given names contain a space, so clients take the number for a part of the text"
 }
