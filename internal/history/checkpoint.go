@@ -51,11 +51,16 @@ func (f *file) copyLog() error {
 // copyStep copies the log if copyPages of it wait. That holds a long work to the pace of the disk.
 // Otherwise senders would wait behind megabytes of its changes. After a failure, a later copy does it.
 func (f *file) copyStep() {
-	var busy, pages, copied int
-	err := f.write.QueryRow("PRAGMA wal_checkpoint(NOOP)").Scan(&busy, &pages, &copied)
-	if err == nil && pages-copied >= copyPages && f.sync() == nil && f.present() == nil { // sync also waits if somebody else copies
+	if f.uncopied() >= copyPages && f.sync() == nil && f.present() == nil { // sync also waits if somebody else copies
 		_ = f.copyLog()
 	}
+}
+
+// uncopied returns how many pages of the log are not in the file yet, or 0 if that is unknown.
+func (f *file) uncopied() int {
+	var busy, pages, copied int
+	_ = f.write.QueryRow("PRAGMA wal_checkpoint(NOOP)").Scan(&busy, &pages, &copied)
+	return pages - copied
 }
 
 // emptyLog copies and empties the log. The file is locked for as long as that takes.

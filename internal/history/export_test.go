@@ -119,3 +119,9 @@ func OperatorPragma(name, setting string) (value string, err error) {
 	err = readWrite(name, func(f *file) error { return f.write.QueryRow("PRAGMA " + setting).Scan(&value) })
 	return value, err
 }
+
+// Parts counts the parts of the index.
+func (l *Log) Parts() int {
+	n, _ := l.file.countParts(l.life)
+	return n
+}

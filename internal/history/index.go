@@ -14,6 +14,8 @@ const (
 	// maxUnmerged is how many bytes of messages may pass a merge. Without a limit, parts of the
 	// index would pile up until SQLite merges all of them within a commit.
 	maxUnmerged = 1 << 20
+	// maxUncopied is how many pages may wait in SQLite's log before a merge makes only one step a second.
+	maxUncopied = 4 * copyPages
 	// restPerPage limits what cancelled steps write to about 1 MB a second. Steps that write little
 	// need no rest. It would let the parts pile up that an erase adds.
 	restPerPage = 4 * time.Millisecond
@@ -34,21 +36,39 @@ func (l *Log) tendIndex() {
 	_ = l.file.setIndex(l.life, "automerge", 0)
 	_ = l.file.setIndex(l.life, "crisismerge", crisisParts)
 	l.tend(func(bool) {
-		var pages int
-		err := l.file.gently(l.life, func(tx *sql.Tx) (more bool, err error) {
-			pages, err = l.mergeOrGiveWay(tx)
-			return pages >= mergePages, err
-		})
+		pages, err := l.mergeStep()
+		for err == nil && pages >= mergePages && !l.wouldPileUp() {
+			pages, err = l.mergeStep()
+		}
 		l.noteDamage(err)
 		switch {
 		case errors.Is(err, context.Canceled):
 			l.awaitPause(time.Duration(pages) * restPerPage)
-		case err == nil:
+		case err == nil && pages < mergePages:
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.unmerged = 0
 		}
 	})
+}
+
+func (l *Log) mergeStep() (pages int, err error) {
+	err = l.file.gently(l.life, func(tx *sql.Tx) (more bool, err error) {
+		pages, err = l.mergeOrGiveWay(tx)
+		return false, err
+	})
+	return pages, err
+}
+
+// wouldPileUp reports whether a reader, such as a backup, keeps changes in SQLite's log, and a merge can
+// still wait. When the reader leaves, the disk gets all of them at once, and senders wait behind them.
+func (l *Log) wouldPileUp() bool { return !l.isFlooded() && l.file.uncopied() > maxUncopied }
+
+// isFlooded reports whether so many messages have passed a merge that it can wait no longer.
+func (l *Log) isFlooded() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.unmerged > maxUnmerged
 }
 
 // awaitPause waits until the chat pauses or a merge can wait no longer, at most for a time. A
@@ -103,10 +123,7 @@ func (l *Log) mayPassMerge() bool {
 // keepUp follows each commit. In a flood, it merges the more, the further tendIndex has fallen
 // behind. Without this backpressure, one commit would merge gigabytes, and a stop would wait for it (P-73).
 func (l *Log) keepUp() {
-	l.mu.Lock()
-	isFlood := l.unmerged > maxUnmerged
-	l.mu.Unlock()
-	if !isFlood || l.life.Err() != nil {
+	if !l.isFlooded() || l.life.Err() != nil {
 		return
 	}
 	l.noteDamage(l.file.transactUntil(time.Now(), func(tx *sql.Tx) error {

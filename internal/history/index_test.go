@@ -235,3 +235,26 @@ func outrun(t *testing.T, burst int, text string) {
 		time.Sleep(time.Second) //nolint:forbidigo // in a bubble, until Prune has returned
 	})
 }
+
+// What a merge writes during a backup piles up in the log of changes.
+func TestMergesSlowDownForAReader(t *testing.T) {
+	file := flooded(t, 1)
+	for part := range 4 {
+		edit(t, file, `WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500)
+			INSERT INTO message SELECT ?, 0, 'bob', group_concat(hex(randomblob(500)), ' ') FROM n`, 2+part)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		leave := holdSnapshot(t, file)
+		time.Sleep(1900 * time.Millisecond) //nolint:forbidigo // in a bubble
+		if m.h.Parts() < 4 {
+			t.Error("the merge has ended next to a reader")
+		}
+		leave()
+		m.say("hi").Stored()
+		time.Sleep(3 * time.Second) //nolint:forbidigo // in a bubble
+		if parts := m.h.Parts(); parts >= 4 {
+			t.Errorf("%d parts are left after the reader has gone", parts)
+		}
+	})
+}
