@@ -236,7 +236,7 @@ func outrun(t *testing.T, burst int, text string) {
 	})
 }
 
-// What a merge writes during a backup piles up in the log of changes.
+// During a backup, the pages of a merge pile up in the log of changes.
 func TestMergesSlowDownForAReader(t *testing.T) {
 	file := flooded(t, 1)
 	for part := range 4 {
