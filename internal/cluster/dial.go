@@ -137,6 +137,11 @@ func (n *remote) connect(ctx context.Context) (err error) {
 			}
 		}),
 	}
+	// NATS advertises the listed servers again, by their IP addresses. After the failure of one, an
+	// attempt to reach it there would use up the whole grace.
+	if strings.Contains(n.opts.URLs, ",") {
+		opts = append(opts, nats.IgnoreDiscoveredServers())
+	}
 	if n.opts.Credentials != "" {
 		opts = append(opts, nats.UserCredentials(n.opts.Credentials))
 	}

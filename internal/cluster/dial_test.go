@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/pem"
 	"errors"
+	"fmt"
+	"io"
+	"log/slog"
 	"net"
 	"net/http/httptest"
 	"os"
@@ -132,5 +135,48 @@ func TestCA(t *testing.T) {
 		if (err == nil) != (c.failure == "") || err != nil && !strings.Contains(err.Error(), c.failure) {
 			t.Errorf("%s: %v", c.name, err)
 		}
+	}
+}
+
+// A node that knew a failed server under two addresses could try it again instead of another one.
+func TestListedServersAreKnownOnce(t *testing.T) {
+	routes := natsserver.ClusterOpts{Name: "test", Host: "127.0.0.1", Port: natsserver.RANDOM_PORT}
+	one := runNATS(t, &natsserver.Options{Port: natsserver.RANDOM_PORT, Cluster: routes})
+	two := runNATS(t, &natsserver.Options{
+		Port: natsserver.RANDOM_PORT, Cluster: routes, Routes: natsserver.RoutesFromStr("nats://" + one.ClusterAddr().String()),
+	})
+	for _, s := range []*natsserver.Server{one, two} {
+		eventually(t, "a single address leads to the other", func() bool {
+			known, _ := cluster.Servers(t.Context(), s.ClientURL())
+			return len(known) == 2
+		})
+	}
+	if known, err := cluster.Servers(t.Context(), fmt.Sprintf("localhost:%d,localhost:%d", portOf(one), portOf(two))); len(known) != 2 {
+		t.Errorf("it knows %v: %v", known, err)
+	}
+}
+
+func TestLogSaysWhyAPartitionLasts(t *testing.T) {
+	log, out := io.Pipe()
+	opts := cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1, Do: newLoop()}
+	opts.Log = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	dials := 0
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		switch dials++; dials {
+		case 1:
+			return cluster.Dial(ctx, &opts, firstID)
+		case 4:
+			out.Close()
+		}
+		return nil, errors.New("unknown authority")
+	}
+	r, err := cluster.Open(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	r.Interrupt()
+	if text, _ := io.ReadAll(log); strings.Count(string(text), "unknown authority") != 1 {
+		t.Errorf("after two attempts:\n%s", text)
 	}
 }

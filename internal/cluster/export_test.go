@@ -187,3 +187,13 @@ const AnswerTime = answerTime
 
 // Enter makes to a member at once. Only the loop may call it.
 func (r *Room) Enter(to hub.Recipient, name string) { r.hub.Enter(to, name) }
+
+// Servers returns the addresses that a node tries after it has lost its connection.
+func Servers(ctx context.Context, urls string) ([]string, error) {
+	n := &remote{opts: &Options{URLs: urls}}
+	if err := n.connect(ctx); err != nil {
+		return nil, err
+	}
+	defer n.Close()
+	return n.conn.Servers(), nil
+}

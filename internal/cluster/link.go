@@ -53,6 +53,7 @@ func (r *Room) supervise(ctx context.Context, l *link) {
 	for {
 		<-l.ctx.Done()
 		r.partition(l)
+		var warned time.Time
 		for l = nil; l == nil; {
 			select {
 			case <-ctx.Done():
@@ -60,8 +61,9 @@ func (r *Room) supervise(ctx context.Context, l *link) {
 			case <-time.After(retryPause):
 			}
 			var err error
-			if l, err = r.join(ctx); err != nil {
-				r.opts.Log.Debug("could not join the cluster again", "error", err)
+			if l, err = r.join(ctx); err != nil && ctx.Err() == nil && time.Since(warned) > time.Minute {
+				warned = time.Now()
+				r.opts.Log.Warn("could not join the cluster again", "error", err)
 			}
 		}
 		r.opts.Log.Info("connected to the cluster again", "cluster", r.opts.Name)

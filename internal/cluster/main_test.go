@@ -42,7 +42,7 @@ func startGuardedNATS(t testing.TB, dir string, port int, password string) *nats
 
 func runNATS(t testing.TB, opts *natsserver.Options) *natsserver.Server {
 	t.Helper()
-	opts.Host, opts.JetStream, opts.NoLog, opts.NoSigs = "127.0.0.1", true, true, true
+	opts.Host, opts.JetStream, opts.NoLog, opts.NoSigs = "127.0.0.1", opts.StoreDir != "", true, true
 	s, err := natsserver.NewServer(opts)
 	if err != nil {
 		t.Fatal(err)

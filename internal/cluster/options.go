@@ -127,8 +127,8 @@ func problemWith(urls string) string {
 	for text := range strings.SplitSeq(urls, ",") {
 		u, err := parseURL(text)
 		switch {
-		case err != nil || u.Host == "":
-			return "invalid address of NATS; write " + form
+		case err != nil || u.Host == "" || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@"):
+			return "invalid address of NATS; write " + form + "; encode signs in a password, such as / as %2F"
 		case !slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme):
 			return fmt.Sprintf("%q is not a scheme of NATS; write %s", u.Scheme, form)
 		}

@@ -22,8 +22,10 @@ func TestAddressesAreShownWithoutSecrets(t *testing.T) {
 			t.Errorf("%s: %v", urls, err)
 		}
 	}
-	opts := cluster.Options{URLs: "nats://parley:SE CRET/@127.0.0.1:1", Name: "test"}
-	if option, problem := opts.Validate(); option != "cluster" || strings.Contains(problem, "CRET") {
-		t.Errorf("%s: %s", option, problem)
+	for _, password := range []string{"SE CRET/", "12/SECRET", "?SECRET", "a@b#SECRET"} {
+		opts := cluster.Options{URLs: "nats://parley:" + password + "@127.0.0.1:1", Name: "test"}
+		if option, problem := opts.Validate(); option != "cluster" || strings.Contains(problem, "CRET") {
+			t.Errorf("%s: %s %s", password, option, problem)
+		}
 	}
 }
