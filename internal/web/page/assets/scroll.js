@@ -124,10 +124,8 @@ export class Scroll {
   follow() {
     const { top, height, content } = this.#last;
     this.#grown += this.#below() - (content - top - height);
-    if (this.following) {
-      this.#box.scrollTop = this.#box.scrollHeight;
-      this.#box.scrollTop -= this.#distance;
-    }
+    // In Firefox, setting the position would cancel a scroll of the user that has just begun.
+    if (this.following) this.#box.scrollBy(0, this.#below() - this.#distance);
     this.#remember();
   }
 
