@@ -320,6 +320,13 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Outcome, error) {
 	share.Lock()
 	defer share.Unlock()
+	if !job.Sandbox && job.usesPort() {
+		release, err := claimPort(ctx, job.Port)
+		if err != nil {
+			return Outcome{}, err
+		}
+		defer release()
+	}
 	if ctx.Err() != nil { // the wait may have been long, and the old result is still valid
 		return Outcome{}, ctx.Err()
 	}
@@ -385,7 +392,7 @@ func environment(job *Job) []string {
 	if job.Sandbox {
 		home = insideHome
 	}
-	env := []string{"HOME=" + home, "LANG=C.UTF-8"}
+	env := []string{"HOME=" + home, "LANG=C.UTF-8", "GOFLAGS=-buildvcs=false"} // git refuses a repository of the teacher around home
 	if path, ok := os.LookupEnv("PATH"); ok {
 		folders := filepath.SplitList(path)
 		if job.Sandbox || job.SeparateUser { // else the tools that protect could be files of the submission

@@ -178,7 +178,7 @@ func (j *Job) isBlocked(ctx context.Context) bool {
 // arguments returns the command line that checks the program.
 func (j *Job) arguments(box *box) ([]string, error) {
 	args := []string{"check", string(j.Part)}
-	if isServer(j.Part) || !strings.Contains(j.Program.Run, "{port}") {
+	if j.usesPort() {
 		args = append(args, "127.0.0.1:"+strconv.Itoa(j.Port))
 	}
 	args = append(args, "--json", filepath.Join(j.Work, reportFile), "--html", filepath.Join(j.Work, pageFile), "--limit", j.Limits.Time.String())
@@ -194,6 +194,9 @@ func (j *Job) arguments(box *box) ([]string, error) {
 	}
 	return slices.Concat(args, j.Flags, []string{"--"}, course.Words(j.Program.Run)), nil
 }
+
+// usesPort reports whether the program or the checker listens at the course's port.
+func (j *Job) usesPort() bool { return isServer(j.Part) || !strings.Contains(j.Program.Run, "{port}") }
 
 func isServer(part conform.Target) bool { return part == conform.Server || part == conform.SumServer }
 

@@ -14,6 +14,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -194,5 +195,35 @@ func TestLateClientIsJudgedAlone(t *testing.T) {
 		if got := s.Grades[0].Problem; got != "alone" {
 			t.Errorf("%s: %s", s.Name, got)
 		}
+	}
+}
+
+// Two runs without a sandbox share the course's port.
+func TestRunsTakeTurns(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has it")
+	}
+	var both sync.WaitGroup
+	defer both.Wait()
+	build := fmt.Sprintf("build = 'mkdir %[1]s/lock && sleep 0.3 && rmdir %[1]s/lock'", t.TempDir())
+	for range 2 {
+		opts, _ := options(t)
+		submit(t, opts.Folder+"/alice", "project.toml", runs+build, "report.json", report(conform.Passed, ""))
+		both.Go(func() {
+			if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+				t.Errorf("%+v, %v", class, err)
+			}
+		})
+	}
+}
+
+// Go asks git about a repository around the results. For a separate user, that fails.
+func TestResultsInARepository(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, filepath.Join(opts.Results, ".git"))
+	submit(t, opts.Folder+"/alice", "project.toml", runs+"build = 'go list -json'", "go.mod", "module client", "main.go", "package main",
+		"report.json", report(conform.Passed, ""))
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("%+v, %v", class, err)
 	}
 }

@@ -16,6 +16,8 @@ func isolate(*exec.Cmd) {}
 
 func capacity(uint64) int { return 1 }
 
+func claimPort(context.Context, int) (release func(), err error) { return func() {}, nil }
+
 func (b *box) seal(string, uint64) error { return errors.New("only Linux has it") }
 
 func (b *box) separate(context.Context) error { return errors.New("only Linux has it") }
