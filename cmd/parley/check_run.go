@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/netip"
 
 	"github.com/spf13/cobra"
 
@@ -32,8 +31,8 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 	run, err := conform.Run(ctx, kind, checks, f.opts)
 	end()
 	if err != nil {
-		if at, _ := netip.ParseAddrPort(f.opts.Address); f.opts.Server != nil && at.IsValid() && drive.NeedsReuse(ctx, at) {
-			err = fmt.Errorf("%w; closed connections still block this port: wait a minute, or set SO_REUSEADDR before bind", err)
+		if f.opts.Server != nil {
+			err = fmt.Errorf("%w%s", err, drive.ReuseAdvice(ctx, f.opts.Address))
 		}
 		_ = f.forms.write(f.noVerdict(kind, err.Error()), w.out)
 		if absent, ok := errors.AsType[*conform.AbsentError](err); ok {

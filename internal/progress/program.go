@@ -101,7 +101,11 @@ func (p *Program) run(ctx context.Context, checks []*conform.Check, opts conform
 		return nil, err
 	}
 	opts.Limit = p.Course.Limits.Time
-	return conform.Run(ctx, p.Part, checks, opts)
+	report, err := conform.Run(ctx, p.Part, checks, opts)
+	if absent, ok := errors.AsType[*conform.AbsentError](err); ok {
+		absent.Why += drive.ReuseAdvice(ctx, opts.Address) // our check of the client may have blocked it
+	}
+	return report, err
 }
 
 // canBeTold reports whether the program learns its address when it starts.

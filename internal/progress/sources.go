@@ -43,6 +43,12 @@ func scan(folder string) sources {
 		}
 		return nil
 	})
+	for name := range found {
+		if stem, ok := strings.CutSuffix(name, ".ts"); ok {
+			delete(found, stem+".js") // tsc writes both next to their source
+			delete(found, stem+".d.ts")
+		}
+	}
 	return found
 }
 

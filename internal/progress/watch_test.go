@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/internal/conform"
+	"parley/internal/conform/rig"
 )
 
 // watcher is a student in front of `parley course watch`.
@@ -122,7 +123,9 @@ func TestWaysOfSaving(t *testing.T) {
 func TestOnlySourcesCount(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
-	for i, name := range []string{"client/client.py", "server/chat.log", "server/.#server.py", "server/build/made.py"} {
+	for i, name := range []string{
+		"server/s.ts", "client/client.py", "server/chat.log", "server/.#server.py", "server/build/made.py", "server/s.js", "server/s.d.ts",
+	} {
 		file := filepath.Join(s.Folder, name)
 		must(t, os.MkdirAll(filepath.Dir(file), 0o700))
 		write(t, file, "")
@@ -174,4 +177,22 @@ func TestHintAfterAllParts(t *testing.T) {
 	w.sees("hint client 1", "q quit")
 	w.keys <- 'h'
 	w.sees("What does your program have to know")
+}
+
+// The checks of a client with a fixed port leave connections on it.
+func TestPortAfterAClient(t *testing.T) {
+	t.Parallel()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	client, err := net.Dial("tcp", l.Addr().String())
+	must(t, err)
+	defer client.Close()
+	left, err := l.Accept()
+	must(t, err)
+	defer left.Close()
+	must(t, rig.Release(l))
+	s := newStudent(t, "python")
+	s.Course.Server.Port = l.Addr().(*net.TCPAddr).Port
+	write(t, filepath.Join(s.Folder, "project.toml"), "[server]\nrun = 'false'")
+	s.check(conform.Server, 1, "SO_REUSEADDR")
 }

@@ -96,6 +96,14 @@ func NeedsReuse(ctx context.Context, address netip.AddrPort) bool {
 	return err == nil && l.Close() == nil
 }
 
+// ReuseAdvice returns what to add to the error of a server that did not start, if its address [NeedsReuse].
+func ReuseAdvice(ctx context.Context, address string) string {
+	if at, err := netip.ParseAddrPort(address); err != nil || !NeedsReuse(ctx, at) {
+		return ""
+	}
+	return "; closed connections still block this port: wait a minute, or set SO_REUSEADDR before bind"
+}
+
 // Output returns the last lines that the program has printed, and how it has ended.
 func (s *Server) Output() (last, ending string) {
 	if s.process == nil { // the first start has failed
