@@ -356,3 +356,14 @@ func TestChangingAdditionIsNoHabit(t *testing.T) {
 		t.Errorf("%d failures; %v", report.Count(conform.Failed), report.Overlooked)
 	}
 }
+
+// The resets of connect-and-reset wait in the queue of a server that pauses after each accept.
+func TestSlowAcceptSurvivesResets(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{Address: startWrong(t, "stranger"), Only: []string{"connect-and-reset"}, Timeout: conform.DefaultTimeout}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if got, _ := r.Points(); got != r.Check.Points {
+			t.Errorf("%s: %s", r.Check.ID, r.Message)
+		}
+	}
+}

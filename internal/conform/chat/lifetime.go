@@ -356,6 +356,12 @@ func connectAndReset(t *conform.ServerT) {
 			p.TrySend("msg " + t.Text("I never sa"))
 		}
 		p.Reset()
+		if i%20 == 19 { // or one timeout would have to suffice for accepting all of them
+			next := t.Dial(fmt.Sprintf("after%d", i+1))
+			next.PassOver(isMessage)
+			settled(next)
+			next.Reset()
+		}
 	}
 	stillServes(t, peers[0], peers[1])
 }
