@@ -69,14 +69,14 @@ set +m
 trap 'kill -- -$job 2>/dev/null' EXIT
 renice -n 10 -g $job &>/dev/null
 echo "== in the background: $background; see build/background.log"
-run page race
-# The remaining tests wait for half of their time, so they run in two lanes.
+run page
+# These tests wait for most of their time, so they run in a second lane.
 set -m
-run plain lab &>build/lane.log &
+run e2e plain lab &>build/lane.log &
 lane=$!
 set +m
 trap 'kill -- -$job -$lane 2>/dev/null' EXIT
-(run e2e) # in a subshell, so that its CPU time does not include that of the other lane
+(run race) # in a subshell, so that its CPU time does not include that of the other lane
 wait $lane || record fail lane
 cat build/lane.log
 renice -n "$(nice)" -g $job &>/dev/null # only root may raise it again
