@@ -93,6 +93,7 @@ func (s *Session) Replied(now time.Time, r Reply) {
 	s.asked = nil
 	s.state = Open
 	if !s.take(now, a, r) {
+		s.account()
 		return
 	}
 	s.listen(now)

@@ -208,6 +208,7 @@ func (l *Life) Broken(now time.Time) {
 	}
 	l.drop()
 	l.resume(now)
+	l.account()
 }
 
 // drop discards the output, and everything that is added later.
@@ -227,6 +228,7 @@ func (l *Life) Stop(now time.Time, r Reason) {
 	if l.lines.Drop(); l.state != Asking || l.idle {
 		l.Drain(now, r)
 	}
+	l.account()
 }
 
 // Expel sends a last line behind the output, and ends the session in order. Lines that wait

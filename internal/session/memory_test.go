@@ -432,3 +432,16 @@ func TestABurstIsOneEntry(t *testing.T) {
 		}
 	}
 }
+
+// If discarded output still counted, other peers could be disconnected for it.
+//
+// Rules: P-74
+func TestDiscardedOutputDoesNotCount(t *testing.T) {
+	r := newRoom(t)
+	memory := r.limitMemory(1 << 20)
+	r.join().send(strings.Repeat("help\n", 200))
+	before := memory.Held()
+	if r.sessions[0].Broken(r.now); memory.Held() >= before/2 {
+		t.Errorf("%d of %d bytes still count", memory.Held(), before)
+	}
+}

@@ -152,6 +152,7 @@ func (s *Session) leaveEarly() {
 	}
 	if (s.asked.idle() || s.asked.Kind == Join) && s.onlyQueries() {
 		s.leave()
+		s.account()
 	}
 }
 

@@ -142,12 +142,27 @@ func (w *world) relieve() {
 	}
 }
 
+// audit checks that each session has reported its memory. The commit of an unknown block only makes
+// it report again.
+func (w *world) audit() {
+	held := w.opts.Memory.Held()
+	for _, p := range w.peers {
+		if p.State() <= session.Asking {
+			p.Committed(w.now, -1, false)
+		}
+		if missed := w.opts.Memory.Held() - held; missed != 0 {
+			w.fail("P-74", "%s has not reported a change of %d bytes", p, missed)
+		}
+	}
+}
+
 // run plays the tape, then lets everything come to rest and looks whether all that
 // was promised has come.
 func (w *world) run() {
 	for !w.over() {
 		w.step++
 		w.act()
+		w.audit()
 		w.settle(w.choose(4) == 3)
 	}
 	w.rest()
