@@ -262,6 +262,8 @@ func (o *Options) tasks(class *Class) (all []task) {
 	return all
 }
 
+var errClaimed = errors.New("another run of parley grade uses it; try again when that has ended")
+
 // grade grades a program, unless that has been done before.
 func (o *Options) grade(ctx context.Context, t *task) error {
 	part, g := t.part, t.result
@@ -272,8 +274,8 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 		Part: part.Name, Program: t.program, Port: setting.Port, Step: setting.Step, Flags: o.Flags,
 		Limits: o.Course.Limits, Sandbox: o.Sandbox, SeparateUser: o.SeparateUser, Read: o.Read,
 	})
-	if ctx.Err() != nil {
-		return ctx.Err()
+	if ctx.Err() != nil || errors.Is(err, errClaimed) { // each further job would wait as long
+		return cmp.Or(ctx.Err(), err)
 	}
 	if err != nil { // only this grade is missing, and the next run tries again
 		outcome.Problem = err.Error()

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/conform"
@@ -215,6 +216,25 @@ func TestRunsTakeTurns(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOtherRunIsSuspended(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has it")
+	}
+	opts, _ := options(t)
+	opts.Course.Client.Port = 1<<16 + os.Getpid() // nobody else waits for it
+	claim, err := net.Listen("unix", fmt.Sprint("@parley-grade-port-", opts.Course.Client.Port))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer claim.Close()
+	submit(t, opts.Folder+"/alice", "project.toml", runs)
+	synctest.Test(t, func(t *testing.T) {
+		if _, err := grade.Run(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "another run") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 // Go asks git about a repository around the results. For a separate user, that fails.

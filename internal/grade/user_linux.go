@@ -71,7 +71,7 @@ func claimPort(ctx context.Context, port int) (release func(), err error) {
 		}
 		time.Sleep(pause)
 	}
-	return nil, fmt.Errorf("another run of parley grade uses port %d; try again when it has ended", port)
+	return nil, fmt.Errorf("port %d: %w", port, errClaimed)
 }
 
 // isKnown reports whether an ID is in a database of the system. Unlike os/user, getent also asks LDAP.
