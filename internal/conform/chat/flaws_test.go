@@ -86,8 +86,10 @@ func TestOnlyHelpIsWrong(t *testing.T) {
 
 // A slip in the form of one answer fails one check, which names it.
 func TestSlipFailsOneCheck(t *testing.T) {
-	for flaw, check := range map[string]string{"space-after-each-name": "users", "private-without-number": "privmsg-delivered"} {
-		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"users-rename", "users-gone-after-close", "privmsg-to-oneself"}}
+	for flaw, check := range map[string]string{
+		"space-after-each-name": "users", "private-without-number": "privmsg-delivered", "space-before-a-hash": "msg-reaches-others",
+	} {
+		opts := conform.Options{Address: startWrong(t, flaw), Only: []string{"users-rename", "users-gone-after-close", "privmsg-to-oneself", "msg-given-name", check}}
 		for _, r := range run(t, chat.Checks(), opts).Results {
 			if failed := r.Status != conform.Passed && r.Status != conform.Remark; failed != (r.Check.ID == check) || failed && r.Cause == "" {
 				t.Errorf("%s: %s %s: %s; cause: %q", flaw, r.Check.ID, r.Status, r.Message, r.Cause)

@@ -95,6 +95,9 @@ func (w *wrong) enter(conn net.Conn) *guest {
 	defer w.mu.Unlock()
 	w.given++
 	g := &guest{conn: conn, out: make(chan string, 1<<14), sent: make(chan struct{}), name: fmt.Sprintf("user%d", w.given)}
+	if w.flaw == "space-before-a-hash" {
+		g.name = fmt.Sprintf("Guest a%de", w.given)
+	}
 	if w.flaw == "greets-and-announces-connections" {
 		g.out <- "Welcome"
 	}

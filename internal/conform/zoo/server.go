@@ -187,7 +187,7 @@ func (c *chat) join(conn net.Conn) *member {
 		c.given++
 		m.name = "Anonymous" + strconv.Itoa(c.given)
 		if c.has("space-in-given-names") {
-			m.name = "Anonymous " + strconv.FormatInt(int64(c.given), 16) // like a hash code, so only some are decimal
+			m.name = "Anonymous " + strconv.Itoa(c.given)
 		}
 	}
 	m.locked = c.needsToken()
