@@ -86,6 +86,6 @@ func (t *ClientT) StopListening() { t.rig.StopListening() }
 // ListenAgain undoes StopListening.
 func (t *ClientT) ListenAgain() {
 	if err := t.rig.ListenAgain(t.ctx); err != nil {
-		t.Skip("another program has taken the address: %v", err)
+		t.Fail(BrokeOff, "an address to listen on", "another program has taken it: %v", err)
 	}
 }

@@ -306,3 +306,22 @@ func TestFourCopiesAtOnce(t *testing.T) {
 		}
 	})
 }
+
+// That is not the client's fault, so the run has no verdict.
+func TestCheckerLosesItsPort(t *testing.T) {
+	address := make(chan string, 1)
+	result := runClient(t, scripted(func(p *scriptedProgram) {
+		address <- p.address
+		menu(p, nil)
+	}), func(t *conform.ClientT) {
+		t.StartProgramFixed()
+		t.StopListening()
+		if other, err := net.Listen("tcp", <-address); err == nil {
+			defer other.Close()
+		}
+		t.ListenAgain()
+	})
+	if result.Kind != conform.BrokeOff {
+		t.Errorf("%s: %s", result.Status, result.Message)
+	}
+}

@@ -220,6 +220,7 @@ func (t *ServerT) ready() {
 	var err error
 	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone)
 	if err != nil && t.ctx.Err() == nil {
+		t.run.breakOff(err.Error()) // the program has not run, so this is not its fault (decision 28)
 		t.run.miss(&AbsentError{Why: err.Error()})
 		t.Skip("%v", err)
 	}

@@ -358,3 +358,28 @@ func TestEndBeforeARepeat(t *testing.T) {
 		t.Errorf("%d checks have passed; died: %q", report.Count(conform.Passed), report.Died)
 	}
 }
+
+// displaced is a program whose port is taken after its first start.
+type displaced struct{ *fakeProgram }
+
+func (d displaced) Start(ctx context.Context) error {
+	if d.starts.Load() > 0 {
+		return errors.New("the port is in use by nc")
+	}
+	return d.fakeProgram.Start(ctx)
+}
+
+// The skipped checks are not the program's fault, so they must not become a grade.
+func TestServerLosesItsPort(t *testing.T) {
+	program := displaced{newFake(t, func(net.Conn) bool { return false })}
+	first := check("first", func(t *conform.ServerT) {
+		t.Dial("alice")
+		t.Fail(conform.WrongLine, "right", "wrong")
+	})
+	second := check("second", func(*conform.ServerT) {})
+	first.Phase, second.Phase = conform.Last, conform.Last
+	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, first, second)
+	if !strings.Contains(report.Broken, "in use by nc") || report.Results[0].Status != conform.Failed {
+		t.Errorf("the first check has %s, and the run ended because %q", report.Results[0].Status, report.Broken)
+	}
+}
