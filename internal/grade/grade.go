@@ -43,12 +43,13 @@ type Options struct {
 
 	// Judge returns the command that runs [Judge].
 	Judge func(ctx context.Context) *exec.Cmd
-	// Progress, if not nil, is called when a program starts and when it has a grade, never
-	// twice at the same time.
+	// Progress, if not nil, is called when a program starts, waits for its port or has a grade,
+	// never twice at the same time.
 	Progress func(Progress)
 
 	build   string        // the hash of Executable; Run sets it
 	machine *sync.RWMutex // judges share it, except one that must run alone; Run sets it
+	tracker *tracker      // calls Progress; Run sets it
 }
 
 // Unprotected returns why the sandbox, or the change to a separate user, does not work, or nil.
@@ -101,7 +102,7 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	}
 	tasks := opts.tasks(class)
 	opts.Jobs, opts.machine = min(opts.Jobs, len(tasks)), new(sync.RWMutex)
-	progress := tracker{report: opts.Progress, state: Progress{Programs: len(tasks)}}
+	opts.tracker = &tracker{report: opts.Progress, state: Progress{Programs: len(tasks)}}
 	jobs, ctx := errgroup.WithContext(ctx)
 	jobs.SetLimit(opts.Jobs)
 	for _, task := range tasks {
@@ -110,11 +111,11 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 				return ctx.Err()
 			}
 			program := task.student + ", " + string(task.part.Name)
-			progress.begin(program)
+			opts.tracker.begin(program)
 			if err := opts.grade(ctx, &task); err != nil {
 				return err
 			}
-			progress.end(program, task.result)
+			opts.tracker.end(program, task.result)
 			return nil
 		})
 	}
@@ -323,7 +324,7 @@ func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Out
 	share.Lock()
 	defer share.Unlock()
 	if !job.Sandbox && job.usesPort() {
-		release, err := claimPort(ctx, job.Port)
+		release, err := claimPort(ctx, job.Port, sync.OnceFunc(func() { o.tracker.awaitPort(job.Port) }))
 		if err != nil {
 			return Outcome{}, err
 		}

@@ -230,11 +230,16 @@ func TestOtherRunIsSuspended(t *testing.T) {
 	}
 	defer claim.Close()
 	submit(t, opts.Folder+"/alice", "project.toml", runs)
+	news := ""
+	opts.Progress = func(p grade.Progress) { news += p.News }
 	synctest.Test(t, func(t *testing.T) {
 		if _, err := grade.Run(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "another run") {
 			t.Errorf("got %v", err)
 		}
 	})
+	if strings.Count(news, "another run") != 1 {
+		t.Errorf("the run must say once why it waits: %.200q", news)
+	}
 }
 
 // Go asks git about a repository around the results. For a separate user, that fails.

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 )
@@ -9,7 +10,7 @@ import (
 type Progress struct {
 	Programs, Graded int
 	Running          []string // which programs, the one that began first at the front
-	News             string   // the latest grade; empty if a program has just started
+	News             string   // the latest grade, or a delay; empty if a program has just started
 }
 
 // tracker follows the programs of a run.
@@ -22,6 +23,12 @@ type tracker struct {
 
 func (t *tracker) begin(program string) {
 	t.change(func(p *Progress) { p.Running, p.News = append(p.Running, program), "" })
+}
+
+func (t *tracker) awaitPort(port int) {
+	t.change(func(p *Progress) {
+		p.News = fmt.Sprintf("waiting for port %d: another run of parley grade uses it", port)
+	})
 }
 
 func (t *tracker) end(program string, g *Grade) {

@@ -16,7 +16,7 @@ func isolate(*exec.Cmd) {}
 
 func capacity(uint64) int { return 1 }
 
-func claimPort(context.Context, int) (release func(), err error) { return func() {}, nil }
+func claimPort(context.Context, int, func()) (release func(), err error) { return func() {}, nil }
 
 func (b *box) seal(string, uint64) error { return errors.New("only Linux has it") }
 

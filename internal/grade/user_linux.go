@@ -59,8 +59,8 @@ func (b *box) claimUser(ctx context.Context) error {
 const claimTime = 15 * time.Minute
 
 // claimPort waits until no job of another run uses a port. Without sandboxes, they would check each
-// other's servers.
-func claimPort(ctx context.Context, port int) (release func(), err error) {
+// other's servers. It calls busy after each attempt that fails.
+func claimPort(ctx context.Context, port int, busy func()) (release func(), err error) {
 	ctx, cancel := context.WithTimeout(ctx, claimTime)
 	defer cancel()
 	const pause = 10 * time.Millisecond
@@ -69,6 +69,7 @@ func claimPort(ctx context.Context, port int) (release func(), err error) {
 		if !errors.Is(err, unix.EADDRINUSE) {
 			return func() { _ = claim.Close(); time.Sleep(2 * pause) }, err // so that the runs take turns
 		}
+		busy()
 		time.Sleep(pause)
 	}
 	return nil, fmt.Errorf("port %d: %w", port, errClaimed)
