@@ -3,9 +3,11 @@ package drive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -135,8 +137,14 @@ func (p *process) Type(keys string) error {
 	}
 }
 
-// Ended is closed when the program has ended and all its output has been shown.
-func (p *process) Ended() <-chan struct{} { return p.ended }
+// Ended is closed when the program has ended and all its output has been shown. If the program
+// has just ended, Ended waits for that: on a busy machine, it would seem to run for seconds.
+func (p *process) Ended() <-chan struct{} {
+	if errors.Is(p.cmd.Process.Signal(syscall.Signal(0)), os.ErrProcessDone) {
+		<-p.ended
+	}
+	return p.ended
+}
 
 // Ending describes how the program has ended.
 func (p *process) Ending() string {
