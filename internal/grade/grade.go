@@ -43,7 +43,7 @@ type Options struct {
 
 	// Judge returns the command that runs [Judge].
 	Judge func(ctx context.Context) *exec.Cmd
-	// Progress, if not nil, is called when a program starts, waits for its port or has a grade,
+	// Progress, if not nil, is called when a program starts, waits for its turn or has a grade,
 	// never twice at the same time.
 	Progress func(Progress)
 
@@ -98,7 +98,7 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	case !opts.Sandbox:
 		opts.Jobs = 1 // the programs may all want the same port
 	case opts.Jobs == 0:
-		opts.Jobs = capacity(uint64(opts.Course.Limits.Memory))
+		opts.Jobs = capacity(opts.Course.Limits)
 	}
 	tasks := opts.tasks(class)
 	opts.Jobs, opts.machine = min(opts.Jobs, len(tasks)), new(sync.RWMutex)
@@ -269,6 +269,11 @@ var errClaimed = errors.New("another run of parley grade uses it; try again when
 func (o *Options) grade(ctx context.Context, t *task) error {
 	part, g := t.part, t.result
 	work := filepath.Join(o.Results, t.student, string(part.Name))
+	release, err := o.claimWork(ctx, work)
+	if err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	defer release()
 	setting := o.Course.Of(part.Name)
 	outcome, err := o.once(ctx, &Job{
 		Submission: filepath.Join(o.Folder, t.student), Work: work,
@@ -324,7 +329,7 @@ func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Out
 	share.Lock()
 	defer share.Unlock()
 	if !job.Sandbox && job.usesPort() {
-		release, err := claimPort(ctx, job.Port, sync.OnceFunc(func() { o.tracker.awaitPort(job.Port) }))
+		release, err := o.claimPort(ctx, job.Port)
 		if err != nil {
 			return Outcome{}, err
 		}

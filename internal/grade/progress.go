@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"fmt"
 	"slices"
 	"sync"
 )
@@ -23,12 +22,6 @@ type tracker struct {
 
 func (t *tracker) begin(program string) {
 	t.change(func(p *Progress) { p.Running, p.News = append(p.Running, program), "" })
-}
-
-func (t *tracker) awaitPort(port int) {
-	t.change(func(p *Progress) {
-		p.News = fmt.Sprintf("waiting for port %d: another run of parley grade uses it", port)
-	})
 }
 
 func (t *tracker) end(program string, g *Grade) {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"golang.org/x/sys/unix"
+
+	"parley/internal/course"
 )
 
 // nobody is the user and group without files.
@@ -44,14 +46,29 @@ func isolate(judge *exec.Cmd) {
 	judge.SysProcAttr = attr
 }
 
-// capacity returns how many programs may run at the same time if each uses this much memory.
+// capacity returns how many programs may run at the same time if each reaches its limits.
 // Most of them usually wait, so there are more than processors.
-func capacity(memory uint64) int {
+func capacity(each course.Limits) int {
 	all, _ := memlimit.FromSystem() // 0 if it is unknown
 	if group, err := memlimit.FromCgroup(); err == nil {
 		all = min(all, group) // beyond it, the kernel kills programs, and they lose points
 	}
-	return int(max(1, min(all/memory, 4*uint64(runtime.GOMAXPROCS(0)))))
+	return int(max(1, min(all/uint64(each.Memory), processLimit(os.DirFS("/"))/uint64(each.Processes), 4*uint64(runtime.GOMAXPROCS(0)))))
+}
+
+// processLimit returns the lowest limit of processes and threads among our user and our cgroups (v2).
+func processLimit(root fs.FS) uint64 {
+	limit := unix.Rlimit{Cur: unix.RLIM_INFINITY}
+	_ = unix.Getrlimit(unix.RLIMIT_NPROC, &limit)
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // without it, there are none
+	_, group, _ := strings.Cut(string(groups), "0::")
+	for folder := filepath.Join("sys/fs/cgroup", strings.TrimSpace(group)); folder != "."; folder = filepath.Dir(folder) {
+		text, _ := fs.ReadFile(root, folder+"/pids.max") // missing, "max" or a number
+		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
+			limit.Cur = min(limit.Cur, n)
+		}
+	}
+	return limit.Cur
 }
 
 // seal prepares the namespaces from inside, before any program runs in them. disk

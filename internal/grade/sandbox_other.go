@@ -14,9 +14,11 @@ func detach(*exec.Cmd) {}
 
 func isolate(*exec.Cmd) {}
 
-func capacity(uint64) int { return 1 }
+func capacity(course.Limits) int { return 1 }
 
-func claimPort(context.Context, int, func()) (release func(), err error) { return func() {}, nil }
+func (*Options) claimWork(context.Context, string) (release func(), err error) { return func() {}, nil }
+
+func (*Options) claimPort(context.Context, int) (release func(), err error) { return func() {}, nil }
 
 func (b *box) seal(string, uint64) error { return errors.New("only Linux has it") }
 

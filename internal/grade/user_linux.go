@@ -55,26 +55,6 @@ func (b *box) claimUser(ctx context.Context) error {
 	return fmt.Errorf("no user ID from %d to %d is unused", firstUser, lastUser)
 }
 
-// claimTime is how long a job waits for its port. Any program could hold the claim.
-const claimTime = 15 * time.Minute
-
-// claimPort waits until no job of another run uses a port. Without sandboxes, they would check each
-// other's servers. It calls busy after each attempt that fails.
-func claimPort(ctx context.Context, port int, busy func()) (release func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, claimTime)
-	defer cancel()
-	const pause = 10 * time.Millisecond
-	for ctx.Err() == nil {
-		claim, err := new(net.ListenConfig).Listen(ctx, "unix", fmt.Sprint("@parley-grade-port-", port))
-		if !errors.Is(err, unix.EADDRINUSE) {
-			return func() { _ = claim.Close(); time.Sleep(2 * pause) }, err // so that the runs take turns
-		}
-		busy()
-		time.Sleep(pause)
-	}
-	return nil, fmt.Errorf("port %d: %w", port, errClaimed)
-}
-
 // isKnown reports whether an ID is in a database of the system. Unlike os/user, getent also asks LDAP.
 func isKnown(ctx context.Context, database string, id int) bool {
 	return exec.CommandContext(ctx, "getent", database, strconv.Itoa(id)).Run() == nil

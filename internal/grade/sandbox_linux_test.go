@@ -1,0 +1,25 @@
+package grade
+
+import (
+	"os"
+	"testing"
+	"testing/fstest"
+
+	"parley/internal/course"
+)
+
+// Beyond the teacher's limit, correct programs could not start their threads.
+func TestJobsShareTheLimitOfProcesses(t *testing.T) {
+	root := fstest.MapFS{
+		"proc/self/cgroup":                    {Data: []byte("0::/user/session\n")},
+		"sys/fs/cgroup/user/pids.max":         {Data: []byte("70\n")},
+		"sys/fs/cgroup/user/session/pids.max": {Data: []byte("max\n")},
+	}
+	if got := processLimit(root); got != 70 {
+		t.Errorf("the limit is %d", got)
+	}
+	third := int(processLimit(os.DirFS("/")) / 3)
+	if got := capacity(course.Limits{Memory: 1, Processes: third}); got != 3 {
+		t.Errorf("%d programs may each take a third of the processes", got)
+	}
+}

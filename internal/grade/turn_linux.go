@@ -1,0 +1,58 @@
+package grade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	claimTime  = 15 * time.Minute      // how long a job waits for its turn; any program could hold the claim
+	claimPause = 10 * time.Millisecond // between attempts
+)
+
+// claimPort waits until no job of another run uses a port. Without sandboxes, they would check each
+// other's servers.
+func (o *Options) claimPort(ctx context.Context, port int) (release func(), err error) {
+	var claim net.Listener
+	err = o.awaitTurn(ctx, fmt.Sprint("port ", port), unix.EADDRINUSE, func() (err error) {
+		claim, err = new(net.ListenConfig).Listen(ctx, "unix", fmt.Sprint("@parley-grade-port-", port))
+		return err
+	})
+	return func() { _ = claim.Close(); time.Sleep(2 * claimPause) }, err // so that the runs take turns
+}
+
+// claimWork waits until no other run uses the folder of a job. They would delete each other's copy of
+// the program, and its failures would become the grade.
+func (o *Options) claimWork(ctx context.Context, work string) (release func(), err error) {
+	_ = os.MkdirAll(work, 0o755)
+	folder, _ := os.Open(work) // the job reports both errors
+	release = func() { _ = folder.Close() }
+	err = o.awaitTurn(ctx, work, unix.EWOULDBLOCK, func() error { return unix.Flock(int(folder.Fd()), unix.LOCK_EX|unix.LOCK_NB) })
+	if errors.Is(err, errClaimed) {
+		release()
+		return nil, err
+	}
+	return release, nil // also on a file system without locks
+}
+
+// awaitTurn calls try until it does not return busy, and returns its error. It gives up with [errClaimed].
+func (o *Options) awaitTurn(ctx context.Context, what string, busy error, try func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, claimTime)
+	defer cancel()
+	for first := true; ctx.Err() == nil; first = false {
+		if err := try(); !errors.Is(err, busy) {
+			return err
+		}
+		if first {
+			o.tracker.change(func(p *Progress) { p.News = "waiting for " + what + ": another run of parley grade uses it" })
+		}
+		time.Sleep(claimPause)
+	}
+	return fmt.Errorf("%s: %w", what, errClaimed)
+}
