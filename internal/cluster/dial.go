@@ -50,10 +50,11 @@ type remote struct {
 	opts    *Options
 	conn    *nats.Conn
 	js      jetstream.JetStream
-	streams [2]jetstream.Stream // by Log
-	bases   [2]string           // their baseField, if known: it tells them from later streams of the same names
-	broken  atomic.Bool         // the library has lost its connection
-	serving *semaphore.Weighted // see serveBytes
+	streams [2]jetstream.Stream    // by Log
+	bases   [2]string              // their baseField, if known: it tells them from later streams of the same names
+	broken  atomic.Bool            // the library has lost its connection
+	server  atomic.Pointer[string] // the address of its latest connection
+	serving *semaphore.Weighted    // see serveBytes
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -126,7 +127,10 @@ func (n *remote) connect(ctx context.Context) (err error) {
 			broke()
 			broke = n.beginConnection()
 		}),
-		nats.ReconnectHandler(func(*nats.Conn) { n.broken.Store(false) }),
+		nats.ReconnectHandler(func(c *nats.Conn) {
+			n.broken.Store(false)
+			n.server.Store(new(c.ConnectedUrl()))
+		}),
 		nats.MaxReconnects(-1), nats.ReconnectWait(retryPause), nats.ReconnectBufSize(-1),
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
 		nats.IgnoreAuthErrorAbort(), // else a NATS that refuses us twice is never asked again
@@ -151,6 +155,7 @@ func (n *remote) connect(ctx context.Context) (err error) {
 	if n.conn, err = nats.Connect(n.opts.URLs, opts...); err != nil {
 		return err
 	}
+	n.server.Store(new(n.conn.ConnectedUrl()))
 	n.js, err = jetstream.New(n.conn, jetstream.WithDefaultTimeout(attempt))
 	return err
 }
@@ -178,6 +183,9 @@ func (n *remote) check() error {
 	if major < minMajor || major == minMajor && minor < minMinor {
 		return fmt.Errorf("nats-server is %s, and %d.%d is the oldest that will do: names need a time to live; use a newer one",
 			version, minMajor, minMinor)
+	}
+	if err := n.conn.FlushTimeout(attempt); err != nil { // the limits of our account follow the handshake
+		return err
 	}
 	if most := n.conn.MaxPayload() - headers; int64(n.opts.MaxBlock) > most {
 		return fmt.Errorf("its max_payload is %d bytes, and blocks of messages have up to %d: raise it, or lower --max-line",
@@ -225,7 +233,7 @@ func (n *remote) stream(ctx context.Context, want jetstream.StreamConfig) (s jet
 		select {
 		case <-time.After(maxPause):
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%w: do its servers have a majority, and JetStream?", context.Cause(ctx))
+			return nil, fmt.Errorf("%w: do its servers have a majority, and JetStream? Does %s reach the others?", context.Cause(ctx), n.Server())
 		}
 	}
 }
@@ -261,7 +269,7 @@ func mayPass(err error) bool {
 }
 
 func (n *remote) Connected() bool { return !n.broken.Load() }
-func (n *remote) Server() string  { return forPeople(n.conn.ConnectedUrl()) }
+func (n *remote) Server() string  { return forPeople(*n.server.Load()) }
 
 // Close waits for the requests that are being handled.
 func (n *remote) Close() {

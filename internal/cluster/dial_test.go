@@ -176,7 +176,25 @@ func TestLogSaysWhyAPartitionLasts(t *testing.T) {
 	}
 	defer r.Close()
 	r.Interrupt()
-	if text, _ := io.ReadAll(log); strings.Count(string(text), "unknown authority") != 1 {
+	if text, _ := io.ReadAll(log); strings.Count(string(text), "unknown authority") != 1 || !strings.Contains(string(text), "nats="+opts.URLs) {
 		t.Errorf("after two attempts:\n%s", text)
+	}
+}
+
+// NATS announces the limit of an account only after the handshake. A longer message would partition the node.
+func TestPayloadOfTheAccount(t *testing.T) {
+	config := &natsserver.Options{Port: natsserver.RANDOM_PORT, StoreDir: t.TempDir()}
+	if err := config.ProcessConfigString(`accounts {chat {jetstream: true, limits {max_payload: 8192}, users: [{user: a, password: b}]}}`); err != nil {
+		t.Fatal(err)
+	}
+	opts := cluster.Options{URLs: fmt.Sprint("a:b@127.0.0.1:", portOf(runNATS(t, config))), Name: "test", Replicas: 1, MaxBlock: 16 << 10}
+	for range 20 {
+		n, err := cluster.Dial(t.Context(), &opts, 1)
+		if err == nil {
+			n.Close()
+		}
+		if !strings.Contains(fmt.Sprint(err), "max_payload is 8192") {
+			t.Fatalf("got %v", err)
+		}
 	}
 }

@@ -81,7 +81,7 @@ func (r *Room) partition(l *link) {
 		l.returnLease()
 	} else {
 		r.Stats.Partitions.Add(1)
-		r.opts.Log.Warn("partitioned from the cluster: serving local users only", "cause", cause)
+		r.opts.Log.Warn("partitioned from the cluster: serving local users only", "cause", cause, "nats", l.nats.Server())
 	}
 	l.end()
 }

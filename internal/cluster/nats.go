@@ -67,7 +67,7 @@ type NATS interface {
 
 	// Connected reports whether a NATS server can be reached at present.
 	Connected() bool
-	Server() string // the address of that server
+	Server() string // the address of that server, or of the last one
 	Close()
 }
 
