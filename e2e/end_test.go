@@ -40,6 +40,7 @@ func TestLateStepOfSmoothScroll(t *testing.T) {
 		event   string
 		follows bool
 	}{
+		{`new KeyboardEvent("keydown", { key: "End" })`, true}, // in Firefox, an earlier scroll upwards goes on
 		{`new WheelEvent("wheel", { deltaY: 120 })`, true},
 		{`new KeyboardEvent("keydown", { key: "PageDown" })`, true},
 		{`new WheelEvent("wheel", { deltaY: -120 })`, false},

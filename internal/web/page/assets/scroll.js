@@ -60,7 +60,7 @@ export class Scroll {
     });
     box.addEventListener("wheel", ({ deltaY }) => this.#steered(deltaY > 0), { passive: true });
     box.addEventListener("touchend", () => this.#steered(!this.following), { passive: true }); // a swipe goes on by itself
-    box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["PageDown", "ArrowDown", " "].includes(key)));
+    box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["End", "PageDown", "ArrowDown", " "].includes(key)));
     box.addEventListener("pointerdown", ({ target, button, clientY }) => {
       this.#steered(false);
       this.#pressedAt = clientY;
