@@ -200,10 +200,12 @@ func (s *Session) Receive(now time.Time, b []byte) {
 	if !s.feed(now, b) {
 		return
 	}
-	if s.handled == 0 {
+	if s.handled <= 1 { // the first byte of a length can be a newline, which may have its answer already
 		if reason, ok := refusedOpenings[proto.OpeningOf(s.lines.Head())]; ok {
-			s.stats.Lines[proto.Unsupported].Add(1)
-			s.Reply(proto.CmdUnsupported)
+			if s.handled == 0 {
+				s.stats.Lines[proto.Unsupported].Add(1)
+				s.Reply(proto.CmdUnsupported)
+			}
 			s.Drain(now, reason)
 			return
 		}

@@ -307,9 +307,12 @@ func TestBinaryRequests(t *testing.T) {
 		"\x16\x03\x01": session.TLSHello, "\x00\x03": session.TURNRequest,
 		"\x01\x64\x00\x01": session.TURNRequest, "\n\x64\x00\x01": session.TURNRequest, // to a peer
 	} {
-		p := newRoom(t).join()
-		p.expect(head+"\nlogin evil\n", "cmderr command not supported")
-		p.ends(session.Lingering, reason)
+		for cut := range len(head) {
+			p := newRoom(t).join()
+			p.Receive(p.r.now, []byte(head[:cut]))
+			p.expect(head[cut:]+"\nlogin evil\n", "cmderr command not supported")
+			p.ends(session.Lingering, reason)
+		}
 	}
 }
 
