@@ -7,6 +7,10 @@ cd "$(dirname "$0")/.."
 rm -rf build # results of an earlier round
 mkdir build
 
+# With the -trimpath of a release, all steps and all clones share compiled packages. Debug data would slow down each link.
+GOFLAGS="$(go env GOFLAGS) -trimpath -ldflags=-w"
+export GOFLAGS
+
 # Tests often wait, and they need a processor at once when the wait is over. The other steps only
 # compute. So these run next to the tests at a low priority, and their output follows at the end.
 background="format lint words vet cross packages bench fuzz sim"

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 time=${1:-1000x}
 
 mkdir -p build
-go test -run '^$' -bench . -benchmem -benchtime "$time" $(ci/having.sh Benchmark) >build/bench.txt || { cat build/bench.txt; exit 1; }
+go test -run '^$' -bench . -benchmem -benchtime "$time" $(ci/having.sh Benchmark | cut -d ' ' -f 1 | uniq) >build/bench.txt || { cat build/bench.txt; exit 1; }
 grep '^Benchmark' build/bench.txt || { echo "no benchmark ran" >&2; exit 1; }
 
 awk '

@@ -6,8 +6,7 @@ cd "$(dirname "$0")/.."
 time=${1:-30s}
 
 mkdir -p build
-list=$(go test -list '^Fuzz' $(ci/having.sh Fuzz)) || { echo "$list"; exit 1; }
-targets=$(awk '/^Fuzz/ {name[n++] = $1} $1 == "ok" {for (i = 0; i < n; i++) print $2, name[i]; n = 0}' <<<"$list")
+targets=$(ci/having.sh Fuzz)
 [ -n "$targets" ] || { echo "no fuzz target found" >&2; exit 1; }
 
 # fuzz LIMIT: inputs whose result depends on scheduling cannot be minimised, so one try is enough.

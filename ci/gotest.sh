@@ -10,4 +10,4 @@ shift
 mkdir -p "$root/build"
 export GORACE=atexit_sleep_ms=0 # tests start hundreds of programs, and each would take a second to end
 # Most tests wait for timeouts of the protocol, so more packages run than there are processors.
-exec "$root/bin/gotestsum" --format-hide-empty-pkg --jsonfile "$root/build/$name.json" -- -p $(($(getconf _NPROCESSORS_ONLN) + 2)) -vet=off -count=1 -timeout 40m "$@"
+exec "$root/bin/gotestsum" --format-hide-empty-pkg --jsonfile "$root/build/$name.json" -- -p $(($(getconf _NPROCESSORS_ONLN) + 3)) -vet=off -count=1 -timeout 40m "$@"
