@@ -35,6 +35,7 @@ type lines struct {
 	inRunes  bool              // measures a complete line in characters
 	freeCR   bool              // measures a complete line without its CR
 	refused  func([]byte) bool // knows the beginnings that need no LF; nil after the first line
+	afterLF  func([]byte) bool // refused, for the second line if the first one was empty
 	wary     bool              // looks at the end of a first line that is too long (P-17)
 	browser  bool              // that line was a browser's
 }
@@ -43,15 +44,15 @@ func (l *lines) next() (string, error) {
 	for {
 		end := bytes.IndexByte(l.buf, '\n')
 		switch {
-		case l.browser:
-			l.browser = false // a server that goes on after EOF must still notice a closed connection
+		case l.browser, l.afterLF != nil && l.afterLF(append([]byte("\n"), l.buf...)):
+			l.browser, l.afterLF = false, nil // a server that goes on after EOF must still notice a closed connection
 			return "", io.EOF
 		case l.refused != nil && l.refused(l.buf):
 			line := string(l.buf)
 			l.buf = nil
 			return line, nil
 		case end < 0 && len(l.buf) > maxLine:
-			l.buf, l.refused = l.buf[len(l.buf)-len(" HTTP/1.1\r"):], nil
+			l.buf, l.refused, l.afterLF = l.buf[len(l.buf)-len("/ HTTP/1.1\r"):], nil, nil
 			if !l.skipping {
 				l.skipping = true
 				return "", errTooLong
@@ -81,6 +82,9 @@ func (l *lines) next() (string, error) {
 func (l *lines) ended(line string) (skipped bool) {
 	skipped = l.skipping
 	l.browser = l.wary && (skipped || l.length(line) > maxLine) && endsAsHTTP(line)
+	if l.afterLF = nil; line == "" {
+		l.afterLF = l.refused
+	}
 	l.skipping, l.refused, l.wary = false, nil, false
 	return skipped
 }
