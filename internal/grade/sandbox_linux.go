@@ -53,7 +53,8 @@ func capacity(each course.Limits) int {
 	if group, err := memlimit.FromCgroup(); err == nil {
 		all = min(all, group) // beyond it, the kernel kills programs, and they lose points
 	}
-	return int(max(1, min(all/uint64(each.Memory), processLimit(os.DirFS("/"))/uint64(each.Processes), 4*uint64(runtime.GOMAXPROCS(0)))))
+	processes := processLimit(os.DirFS("/")) / headroom // the judges and the teacher need some too
+	return int(max(1, min(all/uint64(each.Memory), processes/uint64(each.Processes), 4*uint64(runtime.GOMAXPROCS(0)))))
 }
 
 // processLimit returns the lowest limit of processes and threads among our user and our cgroups (v2).

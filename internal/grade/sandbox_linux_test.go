@@ -18,8 +18,8 @@ func TestJobsShareTheLimitOfProcesses(t *testing.T) {
 	if got := processLimit(root); got != 70 {
 		t.Errorf("the limit is %d", got)
 	}
-	third := int(processLimit(os.DirFS("/")) / 3)
-	if got := capacity(course.Limits{Memory: 1, Processes: third}); got != 3 {
-		t.Errorf("%d programs may each take a third of the processes", got)
+	sixth := int(processLimit(os.DirFS("/")) / 6)
+	if got := capacity(course.Limits{Memory: 1, Processes: sixth}); got != 3 {
+		t.Errorf("%d programs may each take a sixth of the processes; half must be left", got)
 	}
 }
