@@ -220,7 +220,9 @@ func (t *ServerT) ready() {
 	var err error
 	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone)
 	if err != nil && t.ctx.Err() == nil {
-		t.run.breakOff(err.Error()) // the program has not run, so this is not its fault (decision 28)
+		if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EAGAIN) || isLocal(err) {
+			t.run.breakOff(err.Error()) // the machine has no room for the program (decision 28)
+		}
 		t.run.miss(&AbsentError{Why: err.Error()})
 		t.Skip("%v", err)
 	}

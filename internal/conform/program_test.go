@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -359,27 +361,32 @@ func TestEndBeforeARepeat(t *testing.T) {
 	}
 }
 
-// displaced is a program whose port is taken after its first start.
-type displaced struct{ *fakeProgram }
-
-func (d displaced) Start(ctx context.Context) error {
-	if d.starts.Load() > 0 {
-		return errors.New("the port is in use by nc")
-	}
-	return d.fakeProgram.Start(ctx)
+// startsOnce is a program whose second start fails.
+type startsOnce struct {
+	*fakeProgram
+	err error
 }
 
-// The skipped checks are not the program's fault, so they must not become a grade.
-func TestServerLosesItsPort(t *testing.T) {
-	program := displaced{newFake(t, func(net.Conn) bool { return false })}
+func (s startsOnce) Start(ctx context.Context) error {
+	if s.starts.Load() > 0 {
+		return s.err
+	}
+	return s.fakeProgram.Start(ctx)
+}
+
+// Skipped checks become a grade only if they are the program's fault.
+func TestRestartFails(t *testing.T) {
 	first := check("first", func(t *conform.ServerT) {
 		t.Dial("alice")
 		t.Fail(conform.WrongLine, "right", "wrong")
 	})
 	second := check("second", func(*conform.ServerT) {})
 	first.Phase, second.Phase = conform.Last, conform.Last
-	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, first, second)
-	if !strings.Contains(report.Broken, "in use by nc") || report.Results[0].Status != conform.Failed {
-		t.Errorf("the first check has %s, and the run ended because %q", report.Results[0].Status, report.Broken)
+	for err, graded := range map[error]bool{syscall.EADDRINUSE: false, syscall.EMFILE: false, fs.ErrNotExist: true} {
+		program := startsOnce{newFake(t, func(net.Conn) bool { return false }), err}
+		report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, first, second)
+		if (report.Broken == "") != graded || report.Results[0].Status != conform.Failed {
+			t.Errorf("%v: the first check has %s, and the run ended because %q", err, report.Results[0].Status, report.Broken)
+		}
 	}
 }

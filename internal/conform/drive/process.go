@@ -137,8 +137,8 @@ func (p *process) Type(keys string) error {
 	}
 }
 
-// Ended is closed when the program has ended and all its output has been shown. If the program
-// has just ended, Ended waits for that: on a busy machine, it would seem to run for seconds.
+// Ended is closed when the program has ended and all its output has been shown. On Unix, it waits
+// for that if the program has just ended. Otherwise, the program would seem to run while we tidy up.
 func (p *process) Ended() <-chan struct{} {
 	if errors.Is(p.cmd.Process.Signal(syscall.Signal(0)), os.ErrProcessDone) {
 		<-p.ended
