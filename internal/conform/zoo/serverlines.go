@@ -44,7 +44,7 @@ func (l *lines) next() (string, error) {
 	for {
 		end := bytes.IndexByte(l.buf, '\n')
 		switch {
-		case l.browser, l.afterLF != nil && l.afterLF(append([]byte("\n"), l.buf...)):
+		case l.wasBrowser():
 			l.browser, l.afterLF = false, nil // a server that goes on after EOF must still notice a closed connection
 			return "", io.EOF
 		case l.refused != nil && l.refused(l.buf):
@@ -76,6 +76,11 @@ func (l *lines) next() (string, error) {
 			return strings.TrimSuffix(line, "\r"), nil
 		}
 	}
+}
+
+// wasBrowser reports whether the first line, which has its answer, has turned out to be a browser's.
+func (l *lines) wasBrowser() bool {
+	return l.browser || l.afterLF != nil && l.afterLF(append([]byte("\n"), l.buf...))
 }
 
 // ended notes the end of a line, and reports whether its beginning was skipped.
