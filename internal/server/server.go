@@ -159,7 +159,7 @@ func (s *Server) startLoop(silence time.Duration, held int) (err error) {
 	}
 	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go}
 	s.sessions.Memory = session.NewMemory(held, func() { s.loop.Post(s.relieve) })
-	s.sessions.Congested = s.congested
+	s.sessions.Congestion = &session.Congestion{Sessions: s.chatSessions, Blocks: s.logCongestion}
 	go s.loop.Run()
 	return nil
 }

@@ -66,13 +66,10 @@ func (m *member) Closed() {
 	m.end(m)
 }
 
-// congested is [session.Options.Congested]. If it reports true, a sender is blocked.
-func (s *Server) congested() bool {
-	is := session.Congested(s.loop.Now(), s.chatSessions)
-	if is && s.congestionLogged.due() {
+func (s *Server) logCongestion() {
+	if s.congestionLogged.due() {
 		s.log.Warn("many clients are behind, so senders of long messages are blocked: the server's network may be overloaded")
 	}
-	return is
 }
 
 // chatSessions yields the session of each connection of the chat. The loop calls it.

@@ -128,12 +128,9 @@ func TestWhatCountsAsText(t *testing.T) {
 //
 // Rules: P-71, P-76
 func TestRefusedTextAsksForNoCongestion(t *testing.T) {
-	r := newRoom(t)
+	r, _, _ := congestible(t, 1)
 	r.opts.TextRate = 1
-	r.opts.Congested = func() bool {
-		t.Error("a refused message has asked for congestion")
-		return false
-	}
+	r.countCongestion(func() { t.Error("a refused message has asked for congestion") })
 	p := r.join()
 	p.Guard = new(scales)
 	p.expect("msg "+strings.Repeat("x", 1024)+"\n", "cmderr too many requests")

@@ -281,7 +281,7 @@ func (s *Session) refusal(now time.Time, c proto.Command) string {
 	if line := s.overBudget(now, c.Text); line != "" {
 		return line
 	}
-	if s.spam.congests(public) { // last, because it costs as much as a delivery to everybody
+	if s.spam.congests(now, public) { // last, because it can cost as much as a delivery to everybody
 		return s.asSpam(s.spam.block(now), true)
 	}
 	return ""

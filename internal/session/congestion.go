@@ -21,19 +21,50 @@ const (
 	stalled = 3 * time.Second
 )
 
-// Congested reports whether more than an eighth of the members in async mode have a quarter of their
-// outbox limit unread. sessions must yield all sessions of the chat.
-func Congested(now time.Time, sessions iter.Seq[*Session]) bool {
-	readers, slow := 0, 0
-	for s := range sessions {
+// Congestion finds out whether a chat is congested. All its sessions share one, and nil never finds any.
+type Congestion struct {
+	Sessions iter.Seq[*Session] // all sessions of the chat
+	Blocks   func()             // is called before a sender is blocked
+
+	// suspected is false only if no session lags. Counting them anyway took 6% of a fan-out to 5,000.
+	suspected bool
+}
+
+// lags reports whether a quarter of the outbox limit is unread.
+func (s *Session) lags() bool { return s.out.unread() > s.limits.OutboxLimit/4 }
+
+// suspect follows each delivery after which a session lags.
+func (c *Congestion) suspect() {
+	if c != nil {
+		c.suspected = true
+	}
+}
+
+// blocks reports whether more than an eighth of the members in async mode lag.
+func (c *Congestion) blocks(now time.Time) bool {
+	if c == nil || !c.suspected {
+		return false
+	}
+	readers, slow := c.count(now)
+	if slow <= fewSlow || slow <= readers/slowPart {
+		return false
+	}
+	c.Blocks()
+	return true
+}
+
+func (c *Congestion) count(now time.Time) (readers, slow int) {
+	c.suspected = false
+	for s := range c.Sessions {
+		c.suspected = c.suspected || s.lags() // it can become a reader again without a delivery
 		if s.locked || s.inSync || s.leaving || s.broken || !s.wrote.IsZero() && now.Sub(s.wrote) >= stalled {
 			continue
 		}
-		if readers++; s.out.unread() > s.limits.OutboxLimit/4 {
+		if readers++; s.lags() {
 			slow++
 		}
 	}
-	return slow > fewSlow && slow > readers/slowPart
+	return readers, slow
 }
 
 // sentSize returns an upper bound for the size of a text on its way to others (P-9).

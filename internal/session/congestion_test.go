@@ -14,7 +14,7 @@ import (
 func congestible(t *testing.T, readers int) (r *room, sender *peer, all []*peer) {
 	r = newRoom(t)
 	r.opts.OutboxLimit = 40_000
-	r.opts.Congested = func() bool { return session.Congested(r.now, slices.Values(r.sessions)) }
+	r.countCongestion(func() {})
 	for range readers {
 		all = append(all, r.join())
 	}
@@ -26,6 +26,14 @@ func congestible(t *testing.T, readers int) (r *room, sender *peer, all []*peer)
 	}
 	r.pass(time.Second)
 	return r, sender, all
+}
+
+// countCongestion turns P-71d on, and calls counting whenever the readers are counted.
+func (r *room) countCongestion(counting func()) {
+	r.opts.Congestion = &session.Congestion{Blocks: func() {}, Sessions: func(yield func(*session.Session) bool) {
+		counting()
+		slices.Values(r.sessions)(yield)
+	}}
 }
 
 // answerTo sends a public text of this size.
@@ -90,13 +98,13 @@ func TestShareInCongestion(t *testing.T) {
 // Rules: P-71
 func TestSteadySenderInCongestion(t *testing.T) {
 	r, sender, _ := congestible(t, 4)
-	congested := r.opts.Congested
-	r.opts.Congested = nil
+	congested := r.opts.Congestion
+	r.opts.Congestion = nil
 	for range 10 {
 		sender.answerTo(921)
 		r.pass(105 * time.Millisecond)
 	}
-	r.opts.Congested = congested
+	r.opts.Congestion = congested
 	sender.answerTo(921)
 	r.pass(105 * time.Millisecond)
 	if got := sender.answerTo(921); !strings.HasPrefix(got, "msgerr spam") {
@@ -128,6 +136,32 @@ func TestStalledReadersAreNoCongestion(t *testing.T) {
 		r.pass(silence)
 		if got := sender.answerTo(1024); (got == blocked) != congested {
 			t.Errorf("after %v: got %q", silence, got)
+		}
+	}
+}
+
+func TestReadersThatKeepUpAreNotCounted(t *testing.T) {
+	r, sender, readers := congestible(t, 1)
+	counts := 0
+	r.countCongestion(func() { counts++ })
+	for range 5 {
+		sender.answerTo(1024) // the reader lags only at the first one
+		readers[0].take(1 << 20)
+	}
+	if counts != 1 {
+		t.Errorf("counted %d times; once shows that the reader has caught up", counts)
+	}
+}
+
+// Rules: P-71
+func TestCongestionWithoutADelivery(t *testing.T) {
+	_, sender, readers := congestible(t, 4)
+	for _, mode := range []string{"sync", "async"} {
+		for _, p := range readers {
+			p.send(mode + "\n")
+		}
+		if got := sender.answerTo(1024); (got == blocked) != (mode == "async") {
+			t.Errorf("after %s: got %q", mode, got)
 		}
 	}
 }

@@ -25,7 +25,7 @@ type Options struct {
 	CanSearch  bool          // the history can be searched
 	Jokes      []string      // at least one; printable ASCII, none empty (P-16)
 	Tokens     []string      // if there are any, a peer must present one
-	Congested  func() bool   // calls [Congested] with all sessions; nil is never (P-71d)
+	Congestion *Congestion   // P-71d
 
 	hashes map[[sha256.Size]byte]bool // of Tokens; nil before the first guess
 }
@@ -124,6 +124,9 @@ func (s *Session) queue(now time.Time, b *hub.Block) {
 		e.own = int32(cap(wire))
 	}
 	s.out.push(e, s.limits)
+	if s.lags() {
+		s.opts.Congestion.suspect()
+	}
 }
 
 // Committed reports whether this session's block with this first ID is on disk.

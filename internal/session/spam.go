@@ -48,13 +48,13 @@ func (w *spamWindow) block(now time.Time) time.Duration {
 }
 
 // congests reports whether the latest message exceeds the sender's share during a congestion (P-71d).
-// The question visits all sessions, so it comes only once for each share of bytes.
-func (w *spamWindow) congests(size int) bool {
+// The question may visit all sessions, so it comes only once for each share of bytes.
+func (w *spamWindow) congests(now time.Time, size int) bool {
 	if w.unasked += size; size == 0 || w.bytes < share || w.unasked < share {
 		return false
 	}
 	w.unasked = 0
-	return w.opts.Congested != nil && w.opts.Congested()
+	return w.opts.Congestion.blocks(now)
 }
 
 // add counts a message at now.
