@@ -82,7 +82,10 @@ func (d destination) is(file string) bool {
 type lateFile struct {
 	to      destination
 	private bool
-	file    *os.File
+	wrap    func(file io.Writer) io.Writer // optional
+
+	file *os.File
+	out  io.Writer
 }
 
 func (l *lateFile) Write(p []byte) (n int, err error) {
@@ -90,8 +93,11 @@ func (l *lateFile) Write(p []byte) (n int, err error) {
 		if l.file, err = l.to.create(l.private); err != nil {
 			return 0, err
 		}
+		if l.out = l.file; l.wrap != nil {
+			l.out = l.wrap(l.file)
+		}
 	}
-	return l.file.Write(p)
+	return l.out.Write(p)
 }
 
 func (l *lateFile) Close() error {

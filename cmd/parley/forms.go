@@ -17,7 +17,8 @@ type form[R any] struct {
 	encode      func(R, io.Writer) error
 	kind        kind
 	to          destination
-	private     bool // it has the messages of a chat
+	private     bool                           // it has the messages of a chat
+	wrap        func(file io.Writer) io.Writer // optional
 }
 
 // forms are all formats of a result.
@@ -91,7 +92,7 @@ func (all forms[R]) write(result R, stdout io.Writer) error {
 }
 
 func (f *form[R]) save(result R) error {
-	file := &lateFile{to: f.to, private: f.private}
+	file := &lateFile{to: f.to, private: f.private, wrap: f.wrap}
 	err := f.encode(result, file)
 	if err == nil {
 		_, err = file.Write(nil) // an empty result replaces the file too

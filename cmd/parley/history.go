@@ -55,8 +55,10 @@ func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context,
 	}}
 	form.register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		out := history.Paced(args[0], w.out)
 		if form[0].to != "" {
-			return form.write(find(cmd.Context(), args), w.out)
+			form[0].wrap = func(file io.Writer) io.Writer { return history.Paced(args[0], file) }
+			return form.write(find(cmd.Context(), args), out)
 		}
 		onTerminal := asTerminal(w.out) != nil
 		return find(cmd.Context(), args)(func(m history.Message) error {
@@ -64,7 +66,7 @@ func newHistoryQuery(w world, cmd *cobra.Command, find func(ctx context.Context,
 			if onTerminal {
 				line = proto.Visible(line)
 			}
-			_, err := fmt.Fprintln(w.out, line)
+			_, err := fmt.Fprintln(out, line)
 			return err
 		})
 	}

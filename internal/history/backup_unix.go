@@ -22,6 +22,11 @@ func ownLike(f *os.File, other string) error {
 // Some file systems count no names at all.
 func isUnlinked(info os.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }
 
+// shareDisk reports whether two files are in one file system.
+func shareDisk(a, b os.FileInfo) bool {
+	return a.Sys().(*syscall.Stat_t).Dev == b.Sys().(*syscall.Stat_t).Dev
+}
+
 // syncFolder waits until the names in a folder are on disk.
 func syncFolder(name string) error {
 	folder, err := os.Open(name)

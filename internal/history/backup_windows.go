@@ -8,5 +8,8 @@ func ownLike(*os.File, string) error { return nil }
 // isUnlinked reports false: Windows does not mount single files.
 func isUnlinked(os.FileInfo) bool { return false }
 
+// shareDisk reports true, because Go does not tell.
+func shareDisk(_, _ os.FileInfo) bool { return true }
+
 // syncFolder does nothing: Go cannot flush a folder on Windows.
 func syncFolder(string) error { return nil }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -55,6 +56,32 @@ func keepSyncing(f *os.File) (stop func() error) {
 		}
 	}()
 	return func() error { return <-result }
+}
+
+// Paced returns a writer for an export of the history file name. If out is a file on the same disk, it
+// waits for that disk as often as a backup does. Otherwise a server's commits would wait behind all of it.
+func Paced(name string, out io.Writer) io.Writer {
+	f, _ := out.(*os.File)
+	to, noFile := f.Stat()
+	from, missing := os.Stat(name)
+	if noFile != nil || missing != nil || !to.Mode().IsRegular() || !shareDisk(from, to) {
+		return out
+	}
+	return &paced{file: f}
+}
+
+type paced struct {
+	file     *os.File
+	unsynced int // bytes
+}
+
+func (p *paced) Write(b []byte) (int, error) {
+	const pageSize = 4096
+	n, err := p.file.Write(b)
+	if p.unsynced += n; err == nil && p.unsynced >= copyPages*pageSize {
+		p.unsynced, err = 0, syncData(p.file)
+	}
+	return n, err
 }
 
 // copyGently copies a file that a server may use. It waits for the disk after each step. VACUUM INTO
