@@ -32,7 +32,8 @@ func newReplay(w world) *cobra.Command {
 		Short: "Repeat a captured conversation, and find the first difference",
 		Long: `replay reads a capture and plays the clients against a server, or the server for a
 client. It reports the first line that is not as recorded. Parts that may differ are
-ignored: given names, jokes, the order of users, stamps.
+ignored: given names, jokes, the order of users, stamps. Lines are sent unchanged, so a
+private message to a given name needs a server that gives the same names.
 
 The exit code is 1 if there is a difference. Make captures with parley tap --pcapng.`,
 		Example: `  parley replay talk.pcapng --to 127.0.0.1:1300

@@ -1,9 +1,11 @@
 package replay
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // stamp matches a stamp in front of a message, and one behind msgok.
@@ -31,4 +33,11 @@ func normal(line string) string {
 		return "users " + strings.Join(sorted, " ")
 	}
 	return line
+}
+
+// blockOf returns how long a line says that its recipient is blocked, or 0 (P-61).
+func blockOf(line string) time.Duration {
+	var seconds uint16
+	_, _ = fmt.Sscanf(line, "msgerr spam, blocked for %d s", &seconds) // other lines leave 0
+	return time.Duration(seconds) * time.Second
 }

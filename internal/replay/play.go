@@ -29,6 +29,7 @@ type Difference struct {
 	Connection int    // counts from 1
 	After      string // the last line of the played side on that connection
 	Want, Got  string // empty: none
+	WantEnd    bool   // of the connection, instead of a line
 }
 
 func (d *Difference) String() string {
@@ -38,7 +39,11 @@ func (d *Difference) String() string {
 		}
 		return `"` + proto.Visible(line) + `"`
 	}
-	return fmt.Sprintf("connection %d, after %s: expected %s, got %s", d.Connection, show(d.After), show(d.Want), show(d.Got))
+	want := show(d.Want)
+	if d.WantEnd {
+		want = "its end"
+	}
+	return fmt.Sprintf("connection %d, after %s: expected %s, got %s", d.Connection, show(d.After), want, show(d.Got))
 }
 
 // player plays a recording.
@@ -48,6 +53,8 @@ type player struct {
 	wake  chan struct{} // holds a value if a line may have arrived
 	lines []int         // recorded ones of the other side, for each connection
 	waits int           // that have timed out
+
+	unblocked time.Time // when the recorded blocks for spam have ended
 }
 
 // maxWaits limits the timeouts of a run with [Options.Ignore].
@@ -59,8 +66,10 @@ type conn struct {
 	number  int
 	partial strings.Builder // recorded, without its newline so far
 	want    []string
-	said    string // the last line of the played side
-	checked int    // lines that were compared
+	said    string    // the last line of the played side
+	checked int       // lines that were compared
+	asked   time.Time // when the recorded client connected or sent; zero after an answer or its end
+	wantEnd bool      // the recorded server answered with the end of the connection
 
 	mu  sync.Mutex // guards the fields below
 	got []string
@@ -81,7 +90,7 @@ func (r *Recording) Play(ctx context.Context, opts Options) (*Difference, error)
 	var last time.Time
 	for _, e := range r.events {
 		if e.from != opts.Side && !e.begin {
-			p.conns[e.conn].expect(e)
+			p.expect(e)
 			continue
 		}
 		if different, err := p.settle(ctx, false); different != nil || err != nil {
@@ -94,6 +103,19 @@ func (r *Recording) Play(ctx context.Context, opts Options) (*Difference, error)
 		if err := p.act(ctx, e); err != nil {
 			return nil, err
 		}
+	}
+	return p.finish(ctx)
+}
+
+// lastWords is how long the player waits for lines behind the recorded ones.
+const lastWords = 250 * time.Millisecond
+
+func (p *player) finish(ctx context.Context) (*Difference, error) {
+	if different, err := p.settle(ctx, false); different != nil || err != nil {
+		return different, err
+	}
+	if err := sleep(ctx, lastWords); err != nil {
+		return nil, err
 	}
 	return p.settle(ctx, true)
 }
@@ -114,10 +136,14 @@ func (p *player) pause(ctx context.Context, last, next time.Time) error {
 	if last.IsZero() || p.opts.Speed == 0 && p.opts.Side == proto.Server { // a client makes its pauses itself
 		return ctx.Err()
 	}
-	wait := min(next.Sub(last), longPause)
+	wait := min(next.Sub(last), max(p.unblocked.Sub(last), 0)+longPause)
 	if p.opts.Speed != 0 {
 		wait = time.Duration(float64(next.Sub(last)) / p.opts.Speed)
 	}
+	return sleep(ctx, wait)
+}
+
+func sleep(ctx context.Context, wait time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -133,13 +159,14 @@ func (p *player) act(ctx context.Context, e event) error {
 		if err != nil {
 			return err
 		}
-		c := &conn{Conn: nc, number: e.conn + 1}
+		c := &conn{Conn: nc, number: e.conn + 1, asked: e.at}
 		p.conns[e.conn] = c
 		go c.read(p.wake, p.lines[e.conn]+spareLines)
 		return nil
 	}
 	c := p.conns[e.conn]
-	if e.end {
+	if c.asked = e.at; e.end {
+		c.asked = time.Time{}
 		half, ok := c.Conn.(interface{ CloseWrite() error })
 		if ok && !e.reset {
 			_ = half.CloseWrite() // a connection that has ended already shows in the lines
@@ -162,13 +189,20 @@ func (p *player) act(ctx context.Context, e event) error {
 	return ctx.Err()
 }
 
-// expect adds what the other side has sent in the recording.
-func (c *conn) expect(e event) {
+// expect adds what the other side has sent in the recording. A server's end counts only in the place
+// of an answer, because a timeout or a stop would not happen again.
+func (p *player) expect(e event) {
+	c := p.conns[e.conn]
+	c.wantEnd = c.wantEnd || e.end && e.from == proto.Server && e.at.Sub(c.asked) < longPause
+	c.asked = time.Time{}
 	for piece := range bytes.Lines(e.bytes) {
 		c.partial.Write(piece)
 		if line, whole := strings.CutSuffix(c.partial.String(), "\n"); whole {
 			c.want = append(c.want, line)
 			c.partial.Reset()
+			if until := e.at.Add(blockOf(line)); until.After(p.unblocked) && until.After(e.at) {
+				p.unblocked = until
+			}
 		}
 	}
 }
@@ -253,18 +287,23 @@ func (c *conn) compare(late, atEnd bool) (different *Difference, waits bool) {
 		want := c.want[c.checked]
 		if c.checked == len(c.got) {
 			if late || c.end {
-				return &Difference{c.number, c.said, want, ""}, false
+				return &Difference{c.number, c.said, want, "", false}, false
 			}
 			return nil, true
 		}
 		if got := c.got[c.checked]; normal(got) != normal(want) {
-			return &Difference{c.number, c.said, want, got}, false
+			return &Difference{c.number, c.said, want, got, false}, false
 		}
 	}
-	if atEnd && len(c.got) > len(c.want) {
-		return &Difference{c.number, c.said, "", c.got[len(c.want)]}, false
+	open := c.wantEnd && !c.end
+	switch {
+	case (atEnd || c.wantEnd) && len(c.got) > len(c.want):
+		return &Difference{c.number, c.said, "", c.got[len(c.want)], c.wantEnd}, false
+	case open && late:
+		c.wantEnd = false // or [Options.Ignore] would wait again
+		return &Difference{c.number, c.said, "", "", true}, false
 	}
-	return nil, false
+	return nil, open
 }
 
 // overlook passes over the line that differs or is missing, so that the player waits for later ones.

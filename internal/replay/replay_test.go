@@ -247,7 +247,7 @@ func TestWaitsAfterIgnoredDifference(t *testing.T) {
 		time.AfterFunc(time.Second, func() { _, _ = io.WriteString(theirs, "two\n") })
 		began := time.Now()
 		play(t, file.Bytes(), replay.Options{Connect: func(context.Context) (net.Conn, error) { return ours, nil }, Ignore: true})
-		if took := time.Since(began); took != time.Second {
+		if took := time.Since(began); took.Round(time.Second) != time.Second {
 			t.Errorf("it ended after %v", took)
 		}
 	})
@@ -284,4 +284,68 @@ func TestServerAnswersAtOnce(t *testing.T) {
 			t.Errorf("it ended after %v", took)
 		}
 	})
+}
+
+// against plays a capture for a server that reads lines, and returns the difference as text.
+func against(t *testing.T, file *bytes.Buffer, answer func(c net.Conn)) (different string) {
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		go func() {
+			for lines := bufio.NewScanner(theirs); lines.Scan(); {
+				answer(theirs)
+			}
+		}()
+		if d := play(t, file.Bytes(), replay.Options{Connect: func(context.Context) (net.Conn, error) { return ours, nil }}); d != nil {
+			different = d.String()
+		}
+	})
+	return different
+}
+
+func TestLineAfterTheLastOne(t *testing.T) {
+	file, connect := capture(t)
+	ann := connect(0)
+	ann.Send(at(1), proto.Client, []byte("sync\n"))
+	ann.Send(at(2), proto.Server, []byte("modeok\n"))
+	got := against(t, file, func(c net.Conn) {
+		_, _ = io.WriteString(c, "modeok\n")
+		time.AfterFunc(50*time.Millisecond, func() { _, _ = io.WriteString(c, "more\n") })
+	})
+	if !strings.HasSuffix(got, `expected nothing, got "more"`) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A late end has another cause, such as a timeout or a stop.
+func TestEndAsAnAnswer(t *testing.T) {
+	for ms, want := range map[int]string{2: `connection 1, after "game over": expected its end, got nothing`, 5000: ""} {
+		file, connect := capture(t)
+		ann := connect(0)
+		ann.Send(at(1), proto.Client, []byte("game over\n"))
+		ann.End(at(ms), proto.Server, false)
+		if got := against(t, file, func(net.Conn) {}); got != want {
+			t.Errorf("an end after %d ms is missing: got %q", ms, got)
+		}
+		if got := against(t, file, func(c net.Conn) { c.Close() }); got != "" {
+			t.Error(got)
+		}
+	}
+}
+
+// Rules: P-61
+func TestWaitsForTheEndOfABlock(t *testing.T) {
+	const blocked = "msgerr spam, blocked for 10 s\n"
+	file, connect := capture(t)
+	ann := connect(0)
+	ann.Send(at(1), proto.Client, []byte("msg hi\n"))
+	ann.Send(at(2), proto.Server, []byte(blocked))
+	ann.Send(at(3_600_000), proto.Client, []byte("msg hi\n"))
+	var times []time.Time
+	against(t, file, func(c net.Conn) {
+		times = append(times, time.Now())
+		_, _ = io.WriteString(c, blocked)
+	})
+	if pause := times[1].Sub(times[0]); pause <= 10*time.Second || pause > 12*time.Second {
+		t.Errorf("it paused for %v", pause)
+	}
 }
