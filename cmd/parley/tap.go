@@ -116,12 +116,11 @@ func (f *tapFlags) explain(w world, source func(watchFunc) error) error {
 	f.show.Protocol = explain.Protocol(f.protocol.value)
 	f.show.All = f.read != "" // nobody waits for a capture
 	printer := tap.NewPrinter(out, f.show)
-	defer printer.Close(time.Second)
 	watch, closeCapture, err := f.watcher(w, printer)
-	if err != nil {
-		return err
+	if err == nil {
+		err = errors.Join(source(watch), closeCapture())
 	}
-	return errors.Join(source(watch), closeCapture())
+	return errors.Join(err, printer.Close(time.Second))
 }
 
 // watchFunc is [tap.Proxy.Watch].

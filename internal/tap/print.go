@@ -1,6 +1,7 @@
 package tap
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -34,7 +35,7 @@ type Show struct {
 type Printer struct {
 	show  Show
 	lines chan string
-	done  chan struct{}
+	done  chan error   // gets the first error of the output, or nil
 	bytes atomic.Int64 // in lines
 
 	mu      sync.Mutex // guards the fields below
@@ -50,31 +51,36 @@ const (
 
 // NewPrinter returns a Printer for out. Call [Printer.Close] at the end.
 func NewPrinter(out io.Writer, show Show) *Printer {
-	p := &Printer{show: show, lines: make(chan string, linesAhead), done: make(chan struct{})}
+	p := &Printer{show: show, lines: make(chan string, linesAhead), done: make(chan error, 1)}
 	if show.All {
 		p.lines = make(chan string) // a capture can wait
 	}
 	go func() {
-		defer close(p.done)
+		var first error
 		for line := range p.lines {
-			_, _ = io.WriteString(out, p.gap()+line) // without an output there is nothing to do
+			_, err := io.WriteString(out, p.gap()+line)
+			first = cmp.Or(first, err)
 			p.bytes.Add(-int64(len(line)))
 		}
-		_, _ = io.WriteString(out, p.gap())
+		_, err := io.WriteString(out, p.gap())
+		p.done <- cmp.Or(first, err)
 	}()
 	return p
 }
 
 // Close prints the lines that still wait, for at most patience unless it prints all.
-func (p *Printer) Close(patience time.Duration) {
+// If it gets to the end, it returns the first error of the output.
+func (p *Printer) Close(patience time.Duration) error {
 	close(p.lines)
 	var late <-chan time.Time
 	if !p.show.All {
 		late = time.After(patience)
 	}
 	select {
-	case <-p.done:
+	case err := <-p.done:
+		return err
 	case <-late:
+		return nil
 	}
 }
 
