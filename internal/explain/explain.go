@@ -119,7 +119,8 @@ func (e *Event) Visible() string {
 type Conversation struct {
 	opts    Options
 	service rules.Service
-	begun   bool // the client has sent a line
+	begun   bool   // the client has sent a line
+	head    []byte // its first bytes
 	sides   [2]stream
 	pending []request // oldest first
 	lost    bool      // we no longer know which command an answer belongs to
@@ -150,6 +151,12 @@ func New(opts Options) *Conversation {
 
 // Receive explains the lines that a segment completes. It does not hold on to b.
 func (c *Conversation) Receive(at time.Time, from proto.Side, b []byte) (events []Event) {
+	if from == proto.Client && len(c.head) < proto.OpeningSize {
+		c.head = append(c.head, b[:min(len(b), proto.OpeningSize)]...)
+		if opening := proto.OpeningOf(c.head); opening == proto.TLSHello || opening == proto.TURNRequest {
+			c.lose() // the server answers once, wherever the lines end (P-17)
+		}
+	}
 	s := &c.sides[from]
 	s.cut()
 	for len(b) > 0 {
@@ -215,7 +222,7 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 		return e
 	}
 	text := c.framing(&e, raw)
-	if !c.begun && (from == proto.Client && (isForeign(text) || proto.EndsAsHTTP(raw.end)) || isForeign(c.sides[proto.Client].line.bytes)) {
+	if !c.begun && (from == proto.Client && (isHTTP(text) || proto.EndsAsHTTP(raw.end)) || isHTTP(c.sides[proto.Client].line.bytes)) {
 		c.lose() // the server answers once, and ends the connection
 	}
 	if from == proto.Client && !c.begun {
@@ -240,10 +247,9 @@ func (c *Conversation) line(at time.Time, from proto.Side, raw piece) Event {
 	return e
 }
 
-// isForeign reports whether a client's first line, or its beginning, is another protocol (P-17).
-func isForeign(line []byte) bool {
-	opening := proto.OpeningOf(line)
-	return opening == proto.TLSHello || opening == proto.TURNRequest || proto.EndsAsHTTP(line) || string(line) == "PRI * HTTP/2.0"
+// isHTTP reports whether a client's first line, or its beginning, is a request of HTTP (P-17).
+func isHTTP(line []byte) bool {
+	return proto.EndsAsHTTP(line) || string(line) == "PRI * HTTP/2.0"
 }
 
 // refusesEarly reports whether a line of the server answers a long line before its end (P-8).

@@ -216,7 +216,10 @@ func TestAccess(t *testing.T) {
 //
 // Rules: P-17
 func TestOtherProtocols(t *testing.T) {
-	for _, opening := range []string{"GET / HTTP/1.1\r\nHost: a\r\n\r\n", "\x16\x03\x01", "\x16\x03\x01\nmsg x\n", "\x00\x03\x00", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"} {
+	for _, opening := range []string{
+		"GET / HTTP/1.1\r\nHost: a\r\n\r\n", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
+		"\x16\x03\x01", "\x16\x03\x01\nmsg x\n", "\x00\x03\x00", "\nd\x00\x01\nmsg x\n",
+	} {
 		c := explain.New(explain.Options{})
 		c.Receive(noon, proto.Client, []byte(opening))
 		events := c.Receive(noon, proto.Server, []byte(proto.CmdUnsupported))
