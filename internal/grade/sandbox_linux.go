@@ -57,13 +57,17 @@ func capacity(each course.Limits) int {
 	return int(max(1, min(all/uint64(each.Memory), processes/uint64(each.Processes), 4*uint64(runtime.GOMAXPROCS(0)))))
 }
 
-// processLimit returns the lowest limit of processes and threads among our user and our cgroups (v2).
+// processLimit returns the lowest limit of processes and threads among our user and our cgroups.
 func processLimit(root fs.FS) uint64 {
 	limit := unix.Rlimit{Cur: unix.RLIM_INFINITY}
 	_ = unix.Getrlimit(unix.RLIMIT_NPROC, &limit)
-	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // without it, there are none
-	_, group, _ := strings.Cut(string(groups), "0::")
-	for folder := filepath.Join("sys/fs/cgroup", strings.TrimSpace(group)); folder != "."; folder = filepath.Dir(folder) {
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")      // without it, there are none
+	_, group, isV1 := strings.Cut(string(groups), ":pids:") // only one version has that controller
+	if group = "pids" + group; !isV1 {
+		_, group, _ = strings.Cut(string(groups), "0::")
+	}
+	group, _, _ = strings.Cut(group, "\n")
+	for folder := filepath.Join("sys/fs/cgroup", group); folder != "."; folder = filepath.Dir(folder) {
 		text, _ := fs.ReadFile(root, folder+"/pids.max") // missing, "max" or a number
 		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
 			limit.Cur = min(limit.Cur, n)

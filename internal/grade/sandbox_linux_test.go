@@ -18,6 +18,11 @@ func TestJobsShareTheLimitOfProcesses(t *testing.T) {
 	if got := processLimit(root); got != 70 {
 		t.Errorf("the limit is %d", got)
 	}
+	root["proc/self/cgroup"].Data = []byte("9:cpu:/other\n8:pids:/old\n0::/user\n")
+	root["sys/fs/cgroup/pids/old/pids.max"] = &fstest.MapFile{Data: []byte("60\n")}
+	if got := processLimit(root); got != 60 {
+		t.Errorf("with cgroups v1, the limit is %d", got)
+	}
 	sixth := int(processLimit(os.DirFS("/")) / 6)
 	if got := capacity(course.Limits{Memory: 1, Processes: sixth}); got != 3 {
 		t.Errorf("%d programs may each take a sixth of the processes; half must be left", got)
