@@ -220,10 +220,13 @@ func (t *ServerT) ready() {
 	var err error
 	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone)
 	if err != nil && t.ctx.Err() == nil {
-		if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EAGAIN) || isLocal(err) {
-			t.run.breakOff(err.Error()) // the machine has no room for the program (decision 28)
+		noRoom := errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EAGAIN) || isLocal(err)
+		if noRoom && t.run.accepted.Load() > 0 { // the machine's fault, and not the program's (decision 28)
+			t.run.breakOff(noRestart + err.Error())
+			t.run.giveUp()
+		} else {
+			t.run.miss(&AbsentError{Why: err.Error()})
 		}
-		t.run.miss(&AbsentError{Why: err.Error()})
 		t.Skip("%v", err)
 	}
 	t.stopIfInterrupted()
@@ -320,13 +323,15 @@ func whyAbsent(err error) string {
 	return err.Error()
 }
 
+const noRestart = "the server could not be started again: "
+
 // miss ends the run because there is no server. If checks have run before, their results
 // stay.
 func (r *run) miss(absent *AbsentError) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.accepted.Load() > 0 {
-		r.dead = "the server could not be started again: " + absent.Why
+		r.dead = noRestart + absent.Why
 		return
 	}
 	if r.absent == nil {

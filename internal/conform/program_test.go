@@ -388,5 +388,8 @@ func TestRestartFails(t *testing.T) {
 		if (report.Broken == "") != graded || report.Results[0].Status != conform.Failed {
 			t.Errorf("%v: the first check has %s, and the run ended because %q", err, report.Results[0].Status, report.Broken)
 		}
+		if (report.Died != "") != graded {
+			t.Errorf("%v: the program is blamed with %q", err, report.Died)
+		}
 	}
 }

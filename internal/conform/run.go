@@ -289,7 +289,7 @@ func (r *run) hindrance(c *Check) Result {
 	result := Result{Check: c, Status: Skipped}
 	switch {
 	case r.ctx.Err() != nil:
-		result.Message = whyOver(r.ctx)
+		result.Message = cmp.Or(r.broken, whyOver(r.ctx))
 		return result
 	case r.dead != "":
 		result.Message = r.dead
