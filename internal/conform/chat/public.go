@@ -395,8 +395,23 @@ func msgSenderName(t *conform.ServerT) {
 	text := t.Text("it is me")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + text)
-	bob.ExpectLine("msg " + alice.Name + " " + text)
+	bob.Expect(conform.Exactly("msg " + alice.Name + " " + text).Because(func(got string) string {
+		return overlookSigns(t, got, alice.Name, text)
+	}))
 	answer(t, alice)
+}
+
+// overlookSigns explains a message such as "msg <bob> hello". Only a chosen name shows that, because a
+// given one may have signs. Other checks then read senders without them.
+func overlookSigns(t *conform.ServerT, got, name, text string) string {
+	const signs = `([[:punct:]]{0,3})`
+	found := regexp.MustCompile(`^msg ` + signs + name + signs + ` ` + regexp.QuoteMeta(text) + `$`).FindStringSubmatch(got)
+	if found == nil {
+		return ""
+	}
+	signed := regexp.MustCompile(`^((?:priv)?msg )` + regexp.QuoteMeta(found[1]) + `(\S+)` + regexp.QuoteMeta(found[2]) + ` `)
+	t.Overlook(conform.Habit{Says: "the signs next to each sender", Read: func(line string) string { return signed.ReplaceAllString(line, "$1$2 ") }})
+	return "it puts signs next to the sender's name: clients take them for a part of the name"
 }
 
 func msgWithoutText(t *conform.ServerT) {

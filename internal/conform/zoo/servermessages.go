@@ -57,6 +57,8 @@ func (c *chat) heading(from *member) string {
 		return "msg  "
 	case c.has("name-and-colon"):
 		return from.name + ": "
+	case c.has("colon-after-the-sender"):
+		return "msg " + from.name + ": "
 	}
 	return "msg " + from.name + " "
 }

@@ -86,6 +86,7 @@ var chatFlaws = []flaw{
 	{"command-in-text", proto.P50, "msg-reaches-others", "repeats the word msg before each text"},
 	{"space-in-given-names", proto.P50, "msg-reaches-others", "gives names such as Anonymous 1, whose number looks like text"},
 	{"name-and-colon", proto.P50, "msg-reaches-others", "forwards messages as bob: hello"},
+	{"colon-after-the-sender", proto.P50, "msg-sender-name", "forwards messages as msg bob: hello"},
 	{"empty-given-names", proto.P50, "msg-reaches-others", "leaves the name of a client empty until its login"},
 	{"login-before-hearing", proto.P50, "msg-reaches-others", "forwards messages only to clients that have logged in"},
 	{"login-before-speaking", proto.P20, "speaks-without-login", "requires a login for public messages"},

@@ -73,7 +73,7 @@ func TestMistakes(t *testing.T) {
 var overlooked = []string{
 	"greets", "prompts", "help-in-two-lines", "writes-crlf", "writes-two-newlines", "writes-a-space", "repeats-the-name",
 	"capital-help", "rewords-the-error", "invents-an-error", "rewords-a-refusal", "rewords-the-recipient-error", "adds-words-to-msgok",
-	"writes-cr-for-lf", "forgets-the-private-msgok", "space-before-text", "space-after-text", "command-in-text",
+	"writes-cr-for-lf", "forgets-the-private-msgok", "space-before-text", "space-after-text", "command-in-text", "colon-after-the-sender",
 	"sum-greets", "sum-prompts", "sum-writes-crlf", "sum-writes-two-newlines", "sum-writes-point-zero", "sum-repeats-the-request",
 	"sum-writes-a-space", "sum-writes-a-bom", "sumclient-adds-spaces", "writes-a-nul", "name-and-colon", "client-appends-null",
 	"client-connects-once", "client-shouts-login", "client-logs-in-twice", "client-asks-for-messages", "client-hides-senders",
