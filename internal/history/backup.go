@@ -98,15 +98,13 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 	if err := errors.Join(err, draft.Close()); err != nil {
 		return 0, err
 	}
-	return messages, discardGently(ctx, name+Old, func() error {
-		if err := setAside(name); err != nil {
-			return err
-		}
-		if err := os.Rename(draft.Name(), name); err != nil {
-			return err
-		}
-		return syncFolder(filepath.Dir(name))
-	})
+	if err := setAside(name); err != nil {
+		return 0, err
+	}
+	if err := os.Rename(draft.Name(), name); err != nil {
+		return 0, err
+	}
+	return messages, syncFolder(filepath.Dir(name))
 }
 
 // replaceable returns an error unless name is missing or a regular file.
