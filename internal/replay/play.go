@@ -107,15 +107,17 @@ func (r *Recording) Play(ctx context.Context, opts Options) (*Difference, error)
 	return p.finish(ctx)
 }
 
-// lastWords is how long the player waits for lines behind the recorded ones.
+// lastWords is how long the player waits for a server's lines behind the recorded ones.
 const lastWords = 250 * time.Millisecond
 
 func (p *player) finish(ctx context.Context) (*Difference, error) {
 	if different, err := p.settle(ctx, false); different != nil || err != nil {
 		return different, err
 	}
-	if err := sleep(ctx, lastWords); err != nil {
-		return nil, err
+	if p.opts.Side == proto.Client { // a client may just go on where the capture ends
+		if err := sleep(ctx, lastWords); err != nil {
+			return nil, err
+		}
 	}
 	return p.settle(ctx, true)
 }
@@ -251,7 +253,7 @@ func (p *player) settle(ctx context.Context, atEnd bool) (*Difference, error) {
 		case <-timeout.C:
 			late = true
 			if p.waits++; p.waits == maxWaits {
-				return nil, fmt.Errorf("recorded lines were missing %d times; replay against this server alone to see the first one", maxWaits)
+				return nil, fmt.Errorf("recorded lines or ends were missing %d times; replay against this server alone to see the first one", maxWaits)
 			}
 		case <-ctx.Done():
 			return nil, ctx.Err()

@@ -199,7 +199,7 @@ func TestHostilePeers(t *testing.T) {
 		want string
 	}{
 		"deaf":   {func(*testing.T, net.Conn) {}, "does not read"},
-		"silent": {func(_ *testing.T, c net.Conn) { _, _ = io.Copy(io.Discard, c) }, "lines were missing"},
+		"silent": {func(_ *testing.T, c net.Conn) { _, _ = io.Copy(io.Discard, c) }, "were missing"},
 		"flood": {func(t *testing.T, c net.Conn) {
 			if _, err := c.Write(bytes.Repeat([]byte("\n"), 1<<20)); err == nil {
 				t.Error("a million lines were stored")
@@ -272,6 +272,7 @@ func TestServerAnswersAtOnce(t *testing.T) {
 	ann := connect(0)
 	ann.Send(at(3000), proto.Client, []byte("sync\n"))
 	ann.Send(at(3001), proto.Server, []byte("modeok\n"))
+	ann.End(at(3002), proto.Client, false) // nor does the player wait for this, or for further lines
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go func() {
@@ -280,11 +281,16 @@ func TestServerAnswersAtOnce(t *testing.T) {
 		}()
 		began := time.Now()
 		play(t, file.Bytes(), replay.Options{Side: proto.Server, Connect: func(context.Context) (net.Conn, error) { return ours, nil }})
-		if took := time.Since(began); took >= time.Second {
+		if took := time.Since(began); took > 0 {
 			t.Errorf("it ended after %v", took)
 		}
 	})
 }
+
+// halfOpen is a pipe whose other end ignores a half-close.
+type halfOpen struct{ net.Conn }
+
+func (halfOpen) CloseWrite() error { return nil }
 
 // against plays a capture for a server that reads lines, and returns the difference as text.
 func against(t *testing.T, file *bytes.Buffer, answer func(c net.Conn)) (different string) {
@@ -295,7 +301,7 @@ func against(t *testing.T, file *bytes.Buffer, answer func(c net.Conn)) (differe
 				answer(theirs)
 			}
 		}()
-		if d := play(t, file.Bytes(), replay.Options{Connect: func(context.Context) (net.Conn, error) { return ours, nil }}); d != nil {
+		if d := play(t, file.Bytes(), replay.Options{Connect: func(context.Context) (net.Conn, error) { return halfOpen{ours}, nil }}); d != nil {
 			different = d.String()
 		}
 	})
@@ -327,6 +333,22 @@ func TestEndAsAnAnswer(t *testing.T) {
 			t.Errorf("an end after %d ms is missing: got %q", ms, got)
 		}
 		if got := against(t, file, func(c net.Conn) { c.Close() }); got != "" {
+			t.Error(got)
+		}
+	}
+}
+
+func TestEndThatAnswersNothing(t *testing.T) {
+	for answer, before := range map[string]func(pcapng.Conversation){
+		"modeok\n": func(c pcapng.Conversation) { c.Send(at(2), proto.Server, []byte("modeok\n")) },
+		"":         func(c pcapng.Conversation) { c.End(at(2), proto.Client, false) },
+	} {
+		file, connect := capture(t)
+		ann := connect(0)
+		ann.Send(at(1), proto.Client, []byte("sync\n"))
+		before(ann)
+		ann.End(at(3), proto.Server, false)
+		if got := against(t, file, func(c net.Conn) { _, _ = io.WriteString(c, answer) }); got != "" {
 			t.Error(got)
 		}
 	}
