@@ -124,5 +124,8 @@ func whyOver(ctx context.Context) string {
 	if e, ok := errors.AsType[limitError](context.Cause(ctx)); ok {
 		return e.Error()
 	}
+	if errors.Is(context.Cause(ctx), errNoRestart) {
+		return errNoRestart.Error()
+	}
 	return "interrupted"
 }

@@ -222,8 +222,8 @@ func (t *ServerT) ready() {
 	if err != nil && t.ctx.Err() == nil {
 		noRoom := errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EAGAIN) || isLocal(err)
 		if noRoom && t.run.accepted.Load() > 0 { // the machine's fault, and not the program's (decision 28)
-			t.run.breakOff(noRestart + err.Error())
-			t.run.giveUp()
+			t.run.breakOff(fmt.Sprintf("%v: %v", errNoRestart, err))
+			t.run.giveUp(errNoRestart)
 		} else {
 			t.run.miss(&AbsentError{Why: err.Error()})
 		}
@@ -323,7 +323,7 @@ func whyAbsent(err error) string {
 	return err.Error()
 }
 
-const noRestart = "the server could not be started again: "
+var errNoRestart = errors.New("the server could not be started again")
 
 // miss ends the run because there is no server. If checks have run before, their results
 // stay.
@@ -331,13 +331,13 @@ func (r *run) miss(absent *AbsentError) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.accepted.Load() > 0 {
-		r.dead = noRestart + absent.Why
+		r.dead = fmt.Sprintf("%v: %s", errNoRestart, absent.Why)
 		return
 	}
 	if r.absent == nil {
 		r.absent = absent
 	}
-	r.giveUp()
+	r.giveUp(nil)
 }
 
 // isRefused reports whether nobody listens at an address.

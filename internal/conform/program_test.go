@@ -381,10 +381,14 @@ func TestRestartFails(t *testing.T) {
 		t.Fail(conform.WrongLine, "right", "wrong")
 	})
 	second := check("second", func(*conform.ServerT) {})
-	first.Phase, second.Phase = conform.Last, conform.Last
+	third := check("third", func(*conform.ServerT) {})
+	first.Phase, second.Phase, third.Phase = conform.Last, conform.Last, conform.Last
 	for err, graded := range map[error]bool{syscall.EADDRINUSE: false, syscall.EMFILE: false, fs.ErrNotExist: true} {
 		program := startsOnce{newFake(t, func(net.Conn) bool { return false }), err}
-		report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, first, second)
+		report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, first, second, third)
+		if why := report.Results[2].Message; !strings.HasPrefix(why, "the server could not be started again") {
+			t.Errorf("%v: a later check says %q", err, why)
+		}
 		if (report.Broken == "") != graded || report.Results[0].Status != conform.Failed {
 			t.Errorf("%v: the first check has %s, and the run ended because %q", err, report.Results[0].Status, report.Broken)
 		}

@@ -30,8 +30,8 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 	defer r.clock.start()()
 	ctx, cancel := r.clock.limited(ctx, opts.Limit)
 	defer cancel()
-	r.ctx, r.giveUp = context.WithCancel(ctx)
-	defer r.giveUp()
+	r.ctx, r.giveUp = context.WithCancelCause(ctx)
+	defer r.giveUp(nil)
 	defer r.host.stop()
 	r.fence.Store(fenceOf(target, opts.Step))
 	defer r.reportWaits()()
@@ -67,7 +67,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 // run is the state of one [Run].
 type run struct {
 	ctx    context.Context
-	giveUp context.CancelFunc // ends ctx
+	giveUp context.CancelCauseFunc // ends ctx
 	target Target
 	opts   *Options
 	checks []*Check // in their order
@@ -289,7 +289,7 @@ func (r *run) hindrance(c *Check) Result {
 	result := Result{Check: c, Status: Skipped}
 	switch {
 	case r.ctx.Err() != nil:
-		result.Message = cmp.Or(r.broken, whyOver(r.ctx))
+		result.Message = whyOver(r.ctx)
 		return result
 	case r.dead != "":
 		result.Message = r.dead
