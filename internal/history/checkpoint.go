@@ -1,9 +1,12 @@
 package history
 
 import (
+	"cmp"
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
+	"time"
 )
 
 // logLimit is how large SQLite's log of changes, the -wal file, may become before a server shrinks
@@ -54,6 +57,24 @@ func (f *file) copyStep() {
 	if f.uncopied() >= copyPages && f.sync() == nil && f.present() == nil { // sync also waits if somebody else copies
 		_ = f.copyLog()
 	}
+}
+
+// maxPile is how many pages a removal lets wait in the log, about 16 MiB.
+const maxPile = 4096
+
+// awaitRoom follows a step of a removal, and waits while more than most pages of the log cannot be copied.
+// Meanwhile a removal would free nothing: one of 155 MB added 737 MiB to the log.
+func (f *file) awaitRoom(ctx context.Context, most int) error {
+	for until := time.Now().Add(lockTime); f.uncopied() > most; f.copyStep() {
+		if time.Now().After(until) {
+			return errors.New("some messages may be left, because another program has read the file for long, or the disk is full")
+		}
+		time.Sleep(answerTime)
+		if err := cmp.Or(ctx.Err(), f.askDisk(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // uncopied returns how many pages of the log are not in the file yet, or 0 if that is unknown.

@@ -117,6 +117,11 @@ func Open(opts Options) (*Log, error) {
 		}
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)
 	}
+	if l.marked || l.file.uncopied() > 0 { // the last server may have had a full disk
+		if err := l.file.rehearse(); !isLocked(err) {
+			l.note(err)
+		}
+	}
 	l.running.Go(l.run)
 	l.running.Go(l.tendIndex)
 	l.running.Go(l.tendLog)

@@ -51,6 +51,7 @@ var ErrWouldDelay = errors.New("the search index still has the words of erased m
 func Erase(ctx context.Context, name, sender string) (removed int64, err error) {
 	var pages int
 	err = changing(name, func(f *file) error {
+		most := f.uncopied() + maxPile // a small erase need not wait for what the chat has left
 		for erased := int64(1); erased > 0; {
 			err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
 				erased, err = removeSome(tx, amount{stepLines, maxGroup}, "sender = ?1", "erasures = erasures + 1", sender)
@@ -59,6 +60,9 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 			})
 			if err != nil {
 				return err
+			}
+			if err := f.awaitRoom(ctx, most); err != nil {
+				return fmt.Errorf("%w; correct that, and erase again", err)
 			}
 			f.mergeShare(ctx, func() bool { return true })
 		}

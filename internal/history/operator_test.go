@@ -201,3 +201,32 @@ func TestEraseCopiesItsSteps(t *testing.T) {
 		t.Errorf("the log of changes had up to %d bytes: %v", largest, err)
 	}
 }
+
+// While another program reads, each removal only adds to the log of changes. That can fill the disk.
+func TestRemovalsWaitForAReader(t *testing.T) {
+	for name, remove := range map[string]func(t *testing.T, file string) error{
+		"erase": func(t *testing.T, file string) error {
+			_, err := history.Erase(t.Context(), file, "bob")
+			return err
+		},
+		"retention": func(t *testing.T, file string) error {
+			open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
+			<-time.After(time.Minute)
+			return nil
+		},
+	} {
+		file := flooded(t, 10)
+		edit(t, file, "CREATE TABLE pile (b); CREATE TRIGGER pile AFTER DELETE ON message BEGIN INSERT INTO pile VALUES (zeroblob(2 << 20)); END")
+		end := holdSnapshot(t, file)
+		for _, reads := range []bool{true, false} {
+			if !reads {
+				end()
+			}
+			var err error
+			synctest.Test(t, func(t *testing.T) { err = remove(t, file) })
+			if left := len(exported(t, file)); (left > 1) != reads || (err != nil) != (reads && name == "erase") {
+				t.Errorf("%s, with a reader: %v; %d messages are left: %v", name, reads, left, err)
+			}
+		}
+	}
+}

@@ -99,6 +99,9 @@ func (l *Log) removeUpTo(id int64) error {
 		if err != nil || removed == 0 {
 			return err
 		}
+		if err := l.file.awaitRoom(l.life, maxPile); err != nil {
+			return err
+		}
 		time.Sleep(groupTime)
 		l.file.mergeShare(l.life, isCalm)
 	}

@@ -2,6 +2,7 @@ package history_test
 
 import (
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -91,4 +92,16 @@ func TestClosedFileIsNotDeleted(t *testing.T) {
 	if err := h.Disk().Err; err != nil {
 		t.Error(err)
 	}
+}
+
+// A restart makes no room on a full disk.
+func TestStillFailsAfterARestart(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, "CREATE TRIGGER refuse BEFORE INSERT ON message BEGIN SELECT raise(FAIL, 'full'); END")
+	must(t, os.WriteFile(file+"-gap", nil, 0o600))
+	synctest.Test(t, func(t *testing.T) {
+		if open(t, history.Options{File: file}).h.Disk().Err == nil {
+			t.Error("it seems to work")
+		}
+	})
 }

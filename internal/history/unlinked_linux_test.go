@@ -2,6 +2,7 @@ package history_test
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 	"testing"
@@ -28,5 +29,28 @@ func TestMountedFileIsDeleted(t *testing.T) {
 	}
 	if m.say("meanwhile").Stored() {
 		t.Error("kept in a file that is not there")
+	}
+}
+
+// Only the server still has a deleted log of changes. It needs room and no reader to save them.
+//
+// Rules: X-4
+func TestStopAfterTheLogWasDeleted(t *testing.T) {
+	for _, isRead := range []bool{false, true} {
+		var logged strings.Builder
+		file := newFile(t)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		if isRead {
+			defer holdSnapshot(t, file)()
+		}
+		m.say("one").Stored()
+		must(t, os.Remove(file+"-wal"))
+		if err := m.h.Disk().Err; err == nil || !strings.Contains(err.Error(), "before you stop") {
+			t.Errorf("the advice is: %v", err)
+		}
+		m.h.Close(t.Context())
+		if strings.Contains(logged.String(), "are lost") != isRead || !isRead && len(exported(t, file)) != 1 {
+			t.Errorf("with a query (%v), the log is %q", isRead, logged.String())
+		}
 	}
 }

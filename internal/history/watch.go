@@ -18,6 +18,9 @@ var (
 	errReplaced = errors.New("it was replaced while the server runs: put it back, or start the server again")
 	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
+
+	errLogDeleted = fmt.Errorf("%w; before you stop it, make sure that the disk has room and that no other program "+
+		"has the history open, or the stop can destroy it", errDeleted)
 )
 
 // watched is a file of the history, identified by its name and its inode at the start.
@@ -56,7 +59,9 @@ func (l *Log) present() error {
 		info, err := w.stat(w.name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
-			err = errDeleted
+			if err = errDeleted; w.name == l.lock.name+"-wal" {
+				err = errLogDeleted
+			}
 		case err == nil && !os.SameFile(info, w.file):
 			err = errReplaced
 		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
