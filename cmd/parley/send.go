@@ -25,7 +25,7 @@ func newSend(w world) *cobra.Command {
 		Short: "Send a message from a script",
 		Long: `send sends TEXT, or else each line of standard input, at a pace that the spam filter allows.
 It exits with 0 if the server accepts everything, with 1 at the first refusal, and with 2 if
-there is no answer.`,
+there is no answer. Write -- before a TEXT in which a word may begin with a dash.`,
 		Example: `  parley send ci@localhost the build is green
   parley send ci@localhost --private alice your test fails
   uptime | parley send localhost`,

@@ -108,7 +108,9 @@ func (b *box) seal(disk string, size uint64) error {
 		{"forbid user namespaces", func() error { return os.WriteFile("/proc/sys/user/max_user_namespaces", []byte("0"), 0) }},
 		{"offer processes to the kernel if memory is short", func() error { return os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0) }},
 		{"hide open files", hideFiles},
-		{"limit open files", func() error { return unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: openFiles, Max: openFiles}) }},
+		{fmt.Sprintf("allow %d open files (see ulimit -Hn)", openFiles), func() error {
+			return unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: openFiles, Max: openFiles})
+		}},
 		{"create folders", func() error { return b.furnish(disk) }},
 	} {
 		if err := step.do(); err != nil {
