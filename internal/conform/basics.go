@@ -72,10 +72,15 @@ func (g Greeting) Habit() Habit {
 
 // LineEnd waits for a line and judges how it ends. It returns the line, and the next one
 // if that follows immediately. There may be none: other checks cover that.
-func (p *Peer) LineEnd() (lines []string) {
+func (p *Peer) LineEnd() (lines []string) { return p.lineEnd(false) }
+
+// LineEndIfAny is [Peer.LineEnd], but leaves text with neither CR nor LF at its end to other checks.
+func (p *Peer) LineEndIfAny() (lines []string) { return p.lineEnd(true) }
+
+func (p *Peer) lineEnd(mayLack bool) (lines []string) {
 	const expected = "a line that ends with one LF, without a CR"
 	line, ok := p.Line(p.t.opts.Timeout)
-	if !ok && p.Pending() == "" {
+	if !ok && (p.Pending() == "" || mayLack && !strings.HasSuffix(p.Pending(), "\r")) {
 		return nil
 	}
 	if !ok {

@@ -10,7 +10,7 @@ import (
 // basics are the checks that all other checks need. Each also needs those before it. A
 // server that fails one of them would fail nearly everything else, which would hide other
 // mistakes.
-var basics = []string{"accepts", "no-greeting", "echo", "echo-with-id", "answers", "line-end", "second-client-served", "second-echoed"}
+var basics = []string{"accepts", "no-greeting", "echo", "answers", "line-end", "second-client-served", "second-echoed"}
 
 // Checks returns the checks of chat servers in the order of a report.
 func Checks() []*conform.Check {

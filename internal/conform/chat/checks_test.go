@@ -248,12 +248,15 @@ func serve(t *testing.T, oneByOne bool, session func(ctx context.Context, conn n
 
 // faulty is a small chat server with these mistakes.
 type faulty struct {
-	oneRead   bool   // takes one read for one line
-	greeting  string // for new clients
-	end       string // of its lines
-	bySegment bool   // decodes each read separately
-	contains  bool   // compares names by "contains"
-	oneByOne  bool   // serves one client after the other
+	oneRead    bool   // takes one read for one line
+	greeting   string // for new clients
+	end        string // of its lines
+	bySegment  bool   // decodes each read separately
+	contains   bool   // compares names by "contains"
+	oneByOne   bool   // serves one client after the other
+	unended    string // lines with this beginning have no end
+	needsSpace bool   // a line without one ends its connection
+	loginFirst bool   // refuses all other commands before a login
 
 	mu    sync.Mutex
 	names map[net.Conn]string
@@ -301,6 +304,10 @@ func (f *faulty) obey(conn net.Conn, line string) {
 	defer f.mu.Unlock()
 	word, rest, _ := strings.Cut(line, " ")
 	switch {
+	case f.loginFirst && word != "login" && strings.HasPrefix(f.names[conn], "user"):
+		f.write(conn, "msgerr unauthorized")
+	case f.needsSpace && rest == "":
+		conn.Close()
 	case word == "help" && rest == "":
 		f.write(conn, "supported msg help login users")
 	case word == "login" && rest != "" && !isName.MatchString(rest):
@@ -326,7 +333,12 @@ func (f *faulty) obey(conn net.Conn, line string) {
 	}
 }
 
-func (f *faulty) write(conn net.Conn, line string) { io.WriteString(conn, line+f.end) }
+func (f *faulty) write(conn net.Conn, line string) {
+	if f.unended == "" || !strings.HasPrefix(line, f.unended) {
+		line += f.end
+	}
+	io.WriteString(conn, line)
+}
 
 // A mistake is found by the check for it, which explains it. If it would affect all
 // checks, the others overlook it or are skipped.
@@ -415,5 +427,33 @@ func TestChecksAreComplete(t *testing.T) {
 			t.Errorf("%s exists twice", c.ID)
 		}
 		seen[c.ID] = c.Phase
+	}
+}
+
+// A mistake in one command must not skip the checks of all others.
+func TestOneCommandHidesNoOther(t *testing.T) {
+	for broken, server := range map[string]*faulty{
+		"help":                 {end: "\n", unended: "supported"},
+		"msg-reaches-others":   {end: "\n", unended: "msg "},
+		"unknown-command":      {end: "\n", needsSpace: true},
+		"speaks-without-login": {end: "\n", loginFirst: true},
+	} {
+		t.Run(broken, func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{Address: server.start(t), Step: 18, Timeout: time.Second, Only: []string{broken, "login"}}
+			for _, r := range run(t, chat.Checks(), opts).Results {
+				if r.Check.ID == broken && r.Status != conform.Failed || r.Check.ID == "login" && r.Status != conform.Passed && r.Status != conform.Remark {
+					t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+				}
+			}
+		})
+	}
+}
+
+func TestEchoWithoutAnIDKeepsItsPoints(t *testing.T) {
+	for _, r := range run(t, aboutLines(), conform.Options{Address: early(t, 11), Step: 13}).Results {
+		if right := r.Status == conform.Passed || r.Status == conform.Remark; right != (r.Check.Step < 13) {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
 	}
 }

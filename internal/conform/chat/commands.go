@@ -32,7 +32,8 @@ var commands = []*conform.Check{
 		TestServer: loginWithoutName,
 	},
 	{
-		ID: "help", Rule: proto.P56, Step: helpFrom, Points: 1,
+		// Alone, because a message of another check would end a list that lacks its LF.
+		ID: "help", Rule: proto.P56, Phase: conform.Alone, Step: helpFrom, Points: 1,
 		Title:      "`help` is answered with `supported` and the commands in one line",
 		Hint:       "Send the word `supported`, then a space and a command for each command of your server.",
 		TestServer: help,

@@ -156,9 +156,12 @@ func answers(t *conform.ServerT) {
 	const expected = "one line that begins with `supported`, or with `cmderr` if the server has no help yet"
 	line, ok := filled(alice, t.Timeout())
 	switch {
-	case (ok && !conform.IsHelp(line) || !ok && alice.IsEnded()) && refusesUnknown(t):
+	case (ok && !conform.IsHelp(line) || !ok && (alice.IsEnded() || alice.Pending() != "")) && refusesUnknown(t):
 		alice.Ignore()
 		return // the check help covers this
+	case strings.HasPrefix(line, "msgerr") && t.Step() >= loginFrom && adoptFence(t, t.Dial("carol"), begins("login !", "login")):
+		alice.Ignore()
+		return // it wants a login first; the checks help and unknown-command cover this
 	case !ok && !conform.IsHelp(alice.Pending()):
 		if answersOther(t, alice) {
 			return // the checks help and unknown-command cover this
@@ -194,13 +197,17 @@ func answersAgain(t *conform.ServerT, p *conform.Peer) {
 // checks then use that one as their fence.
 func refusesUnknown(t *conform.ServerT) bool {
 	t.Note("That is no help. Perhaps the server answers another command.")
-	f, bob := begins("dance", "cmderr"), t.Dial("bob")
-	defer bob.Ignore()
+	return adoptFence(t, t.Dial("bob"), begins("dance", "cmderr"))
+}
+
+// adoptFence tries a fence on a new connection. If it works, all checks use it.
+func adoptFence(t *conform.ServerT, p *conform.Peer, f *conform.Fence) bool {
+	defer p.Ignore()
 	for range 2 { // a refusal that ends the connection, or has a second line, is no fence
-		if !bob.TrySend(f.Command + "\n") {
+		if !p.TrySend(f.Command + "\n") {
 			return false
 		}
-		if line, ok := filled(bob, t.Timeout()); !ok || !f.Is(line) {
+		if line, ok := filled(p, t.Timeout()); !ok || !f.Is(line) {
 			return false
 		}
 	}
@@ -218,8 +225,15 @@ func answersOther(t *conform.ServerT, p *conform.Peer) bool {
 	if t.Step() >= loginFrom {
 		fences = append(fences, begins("login !", "login"))
 	}
-	for _, f := range fences {
+	for i, f := range fences {
 		t.Note("Nothing comes. Perhaps the server answers another command.")
+		if p.IsEnded() { // a command without arguments may have crashed its thread
+			if adoptFence(t, t.Dial(fmt.Sprint("carol", i+1)), f) {
+				p.Ignore()
+				return true
+			}
+			continue
+		}
 		p.Send(f.Command)
 		if line, ok := filled(p, time.Second); ok && f.Is(line) {
 			t.FenceWith(f)

@@ -186,7 +186,11 @@ func lineEnd(t *conform.ServerT) {
 	awaitMembers(t, 2)
 	alice.Send("msg " + t.Text("hello"))
 	alice.Ignore()
-	lines = append(lines, bob.LineEnd()...)
+	end := bob.LineEnd
+	if len(lines) > 0 { // answers have their LF, so msg-reaches-others covers a message without one
+		end = bob.LineEndIfAny
+	}
+	lines = append(lines, end()...)
 	isRight := func(line string) bool { return !strings.HasSuffix(line, " ") }
 	if len(lines) > 1 && !slices.ContainsFunc(lines, isRight) {
 		t.Overlook(conform.EndingIn(" ", "the space at the end of each line"))

@@ -119,6 +119,7 @@ func (l *lane) condemn(t *conform.ServerT, want conform.Want) {
 	switch {
 	case len(l.got) == 1:
 		kind = conform.WrongLine
+	case msgok.Is(l.got[0]) && msgok.Is(l.got[1]): // at most one part is a message
 	case !slices.ContainsFunc(l.got, isNoAnswer):
 		cause = fmt.Sprintf("it answered %s: it took each part of %s for a separate line", times(len(l.got)), conform.Quote(l.line()))
 	}

@@ -102,7 +102,7 @@ var names = []*conform.Check{
 		ID: "name-case", Rule: proto.P21, Also: []proto.Rule{proto.P24}, Step: loginFrom, Points: 1,
 		Title:      "Names that differ in capitals are different names",
 		Hint:       "Store and compare names unchanged, without converting them to lower case.",
-		Needs:      []string{"login", "msg-reaches-others"},
+		Needs:      []string{"login", "msg-reaches-others", "msg-sender-name"},
 		TestServer: nameCase,
 	},
 	{

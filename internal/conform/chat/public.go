@@ -94,7 +94,12 @@ func msgReachesOthers(t *conform.ServerT) {
 				return why
 			}
 			return overlookPadding(t, peers[1], peers[2], got, text)
-		}).IfMissing(func(string) string { return overlookGuests(t, peers[0], p) }))
+		}).IfMissing(func(part string) string {
+			if strings.HasSuffix(part, text) {
+				return "it sends messages without a newline; a client that reads lines waits forever"
+			}
+			return overlookGuests(t, peers[0], p)
+		}))
 	}
 }
 

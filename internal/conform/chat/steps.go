@@ -35,7 +35,7 @@ var steps = []*conform.Check{
 		TestServer: staysConnected,
 	},
 	{
-		ID: "echo", Rule: proto.P43, Step: echoFrom, Until: idFrom - 1, Points: 2,
+		ID: "echo", Rule: proto.P43, Step: echoFrom, Until: forwardFrom - 1, Points: 2,
 		Title:      "A client gets an echo of each line that it sends",
 		Hint:       "Read until there is a newline. Then send the line back with a newline, and flush it.",
 		TestServer: echo,
