@@ -32,7 +32,7 @@ func TestMountedFileIsDeleted(t *testing.T) {
 	}
 }
 
-// Only the server still has a deleted log of changes. It needs room and no reader to save them.
+// Only the server still has a deleted log of changes. A reader keeps it from copying them into the file.
 //
 // Rules: X-4
 func TestStopAfterTheLogWasDeleted(t *testing.T) {
@@ -40,8 +40,9 @@ func TestStopAfterTheLogWasDeleted(t *testing.T) {
 		var logged strings.Builder
 		file := newFile(t)
 		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		endRead := func() {}
 		if isRead {
-			defer holdSnapshot(t, file)()
+			endRead = holdSnapshot(t, file)
 		}
 		m.say("one").Stored()
 		must(t, os.Remove(file+"-wal"))
@@ -49,8 +50,14 @@ func TestStopAfterTheLogWasDeleted(t *testing.T) {
 			t.Errorf("the advice is: %v", err)
 		}
 		m.h.Close(t.Context())
-		if strings.Contains(logged.String(), "are lost") != isRead || !isRead && len(exported(t, file)) != 1 {
-			t.Errorf("with a query (%v), the log is %q", isRead, logged.String())
+		saved := newFile(t) // as if the reader were killed: it too has the deleted log
+		for _, part := range []string{"", "-wal"} {
+			content, _ := os.ReadFile(file + part)
+			must(t, os.WriteFile(saved+part, content, 0o600))
+		}
+		endRead()
+		if len(exported(t, saved)) != 1 {
+			t.Errorf("with a query (%v), the message is lost: %q", isRead, logged.String())
 		}
 	}
 }

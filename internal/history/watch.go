@@ -19,8 +19,7 @@ var (
 	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
 
-	errLogDeleted = fmt.Errorf("%w; before you stop it, make sure that the disk has room and that no other program "+
-		"has the history open, or the stop can destroy it", errDeleted)
+	errLogDeleted = fmt.Errorf("%w; before you stop it, make room on the disk and end other readers, or the history can be destroyed", errDeleted)
 )
 
 // watched is a file of the history, identified by its name and its inode at the start.
@@ -93,6 +92,25 @@ func (l *Log) secureLog() {
 		if l.file.emptyLog() != nil {
 			l.file.followed.Store(false)
 		}
+	}
+}
+
+// rescueLog writes a deleted log of changes to its name again, before the last descriptor of it is
+// closed. A checkpoint instead could stop halfway, and leave the file damaged.
+func (l *Log) rescueLog() {
+	if !errors.Is(l.present(), errLogDeleted) || l.file.uncopied() == 0 {
+		return
+	}
+	to, err := os.OpenFile(l.file.log.Name(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err == nil {
+		_, err = io.Copy(to, l.file.log) // nothing else moves its offset
+		if err = errors.Join(err, to.Sync(), to.Close()); err != nil {
+			_ = os.Remove(to.Name()) // a part of it would undo changes that the file has
+		}
+	}
+	if err != nil {
+		l.log.Error("could not save the deleted -wal file: check the history, and restore a backup if it is damaged",
+			"file", l.opts.File, "error", err)
 	}
 }
 

@@ -336,10 +336,7 @@ func (l *Log) closeFile() error {
 			break // the warning follows
 		}
 	}
-	if errors.Is(l.present(), errLogDeleted) && l.file.emptyLog() != nil && l.file.uncopied() > 0 {
-		l.log.Error("the changes of the deleted -wal file are lost, and the history may be damaged: put that file back, or restore a backup",
-			"file", l.opts.File)
-	}
+	l.rescueLog()
 	err := l.file.close()
 	if log, missing := os.Stat(l.lock.name + "-wal"); missing == nil && log.Size() > 0 {
 		l.log.Warn("the -wal file still has changes: if you move or replace the history, keep this file with the old one",
