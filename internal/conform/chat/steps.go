@@ -135,9 +135,9 @@ func staysConnected(t *conform.ServerT) {
 }
 
 // echoed wants the echo of a public message: the whole line, the text alone, or the text
-// after an id.
+// after an id. The check echo-with-id covers an id of two words.
 func echoed(text string) conform.Want {
-	return conform.Matching(`(msg )?(\S+ )?(msg )?`+regexp.QuoteMeta(text), "its echo, "+conform.Quote("msg "+text+"\n"))
+	return conform.Matching(`(msg )?(\S+ ){0,2}(msg )?`+regexp.QuoteMeta(text), "its echo, "+conform.Quote("msg "+text+"\n"))
 }
 
 func echo(t *conform.ServerT) {
@@ -148,6 +148,8 @@ func echo(t *conform.ServerT) {
 		line, ok := filled(alice, t.Timeout())
 		switch {
 		case ok && strings.HasSuffix(strings.TrimSpace(line), text):
+		case ok && t.Step() >= idFrom:
+			t.Fail(conform.WrongLine, "its echo to alice, "+conform.Quote("msg ID "+text+"\n"), "alice got %s", conform.Quote(line+"\n"))
 		case ok:
 			t.Fail(conform.WrongLine, "its echo to alice, "+conform.Quote("msg "+text+"\n"), "alice got %s", conform.Quote(line+"\n"))
 		case !strings.HasSuffix(alice.Pending(), text):
