@@ -450,6 +450,9 @@ func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
 				c.request("msg \u200e", "msgok")
 			}
 			c.lines(400+test.invisible, 2000)
+			for n := 200; n < 1600; n += 200 { // on a busy machine, all of them take longer than one wait
+				tb.wait(fmt.Sprintf(`parseInt(document.querySelector("#latest").textContent) >= %d`, n))
+			}
 			tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
 			tb.run(`document.querySelector("#log").lastElementChild.scrollIntoView()`)
 			tb.waitText("line 1100")
