@@ -450,10 +450,7 @@ func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
 				c.request("msg \u200e", "msgok")
 			}
 			c.lines(400+test.invisible, 2000)
-			for n := 200; n < 1600; n += 200 { // on a busy machine, all of them take longer than one wait
-				tb.wait(fmt.Sprintf(`parseInt(document.querySelector("#latest").textContent) >= %d`, n))
-			}
-			tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+			tb.waitUnread(1600)
 			tb.run(`document.querySelector("#log").lastElementChild.scrollIntoView()`)
 			tb.waitText("line 1100")
 			tb.do(twoFrames)
@@ -462,4 +459,14 @@ func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
 			}
 		})
 	}
+}
+
+// waitUnread waits until the log counts n new messages. On a busy machine, all of them take longer than one wait.
+func (tb *tab) waitUnread(n int) {
+	tb.t.Helper()
+	const text = `document.querySelector("#latest").textContent`
+	for some := 200; some < n; some += 200 {
+		tb.wait(fmt.Sprintf(`parseInt(%s) >= %d`, text, some))
+	}
+	tb.wait(fmt.Sprintf(`%s.startsWith("%d new")`, text, n))
 }

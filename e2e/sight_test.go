@@ -155,5 +155,5 @@ func (tb *tab) fallBehind(c *client) {
 	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
 	tb.wait(`!document.querySelector("#latest").hidden`)
 	c.lines(400, 2000)
-	tb.wait(`document.querySelector("#latest").textContent.startsWith("1600 new")`)
+	tb.waitUnread(1600)
 }
