@@ -43,6 +43,21 @@ func (f *file) checkLog() (err error) {
 	return err
 }
 
+// reserve gives the file room for all its pages, before a server commits them to the log. On a full
+// disk, a copy would otherwise stop halfway, and the log could never shrink (decision 60).
+func (f *file) reserve(tx *sql.Tx) error {
+	if f.data == nil || lockByName {
+		return nil
+	}
+	var pages, size int64
+	info, err := f.data.Stat()
+	err = cmp.Or(err, tx.QueryRow("PRAGMA page_count").Scan(&pages), tx.QueryRow("PRAGMA page_size").Scan(&size))
+	if err != nil || pages*size <= info.Size() {
+		return err
+	}
+	return allocate(f.data, info.Size(), pages*size-info.Size())
+}
+
 // copyLog copies the log without locking the file.
 func (f *file) copyLog() error {
 	if err := f.awaitDisk(answerTime); err != nil {

@@ -51,6 +51,7 @@ const (
 // file is an open history file. It is the [Archive] of a [Log].
 type file struct {
 	name  string
+	data  *os.File // the descriptor of a server's [lock], or nil
 	log   *os.File // SQLite's log of changes
 	write *sql.DB  // one connection
 	read  *sql.DB
@@ -261,6 +262,9 @@ func (f *file) try(do func(*sql.Tx) error) error {
 	}
 	if err = cmp.Or(f.syncError(), f.checkLog()); err == nil { // first, because do would fail with a vague error
 		err = cmp.Or(do(tx), f.checkLog())
+	}
+	if err == nil {
+		err = f.reserve(tx)
 	}
 	if err != nil {
 		_ = tx.Rollback() // on a full disk SQLite has done it

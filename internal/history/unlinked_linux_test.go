@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"parley/internal/history"
 )
@@ -60,4 +61,21 @@ func TestStopAfterTheLogWasDeleted(t *testing.T) {
 			t.Errorf("with a query (%v), the message is lost: %q", isRead, logged.String())
 		}
 	}
+}
+
+// A program that opens the history creates a new log. The server must neither overwrite it nor be silent.
+func TestStopAfterTheLogWasReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logged strings.Builder
+		file := newFile(t)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		defer holdSnapshot(t, file)()
+		m.say("one").Stored()
+		must(t, os.Remove(file+"-wal"))
+		must(t, os.WriteFile(file+"-wal", []byte("other"), 0o600))
+		m.h.Close(t.Context())
+		if log, _ := os.ReadFile(file + "-wal"); string(log) != "other" || !strings.Contains(logged.String(), "could not save") {
+			t.Errorf("the new log has %d bytes, and the server says: %s", len(log), &logged)
+		}
+	})
 }

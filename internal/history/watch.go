@@ -19,7 +19,9 @@ var (
 	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
 
-	errLogDeleted = fmt.Errorf("%w; before you stop it, make room on the disk and end other readers, or the history can be destroyed", errDeleted)
+	errLogLost     = errors.New("before you stop it, make room on the disk and end other readers, or the history can be destroyed")
+	errLogDeleted  = fmt.Errorf("%w; %w", errDeleted, errLogLost)
+	errLogReplaced = fmt.Errorf("%w; %w", errReplaced, errLogLost)
 )
 
 // watched is a file of the history, identified by its name and its inode at the start.
@@ -56,13 +58,15 @@ func (l *Log) watch() error {
 func (l *Log) present() error {
 	for _, w := range l.watched {
 		info, err := w.stat(w.name)
-		switch {
+		switch isLog := w.name == l.lock.name+"-wal"; {
 		case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
-			if err = errDeleted; w.name == l.lock.name+"-wal" {
+			if err = errDeleted; isLog {
 				err = errLogDeleted
 			}
 		case err == nil && !os.SameFile(info, w.file):
-			err = errReplaced
+			if err = errReplaced; isLog {
+				err = errLogReplaced
+			}
 		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
 			err = errDamaged
 		case err == nil && w.name == l.lock.name+"-shm" && info.Size() == 0:
@@ -96,9 +100,10 @@ func (l *Log) secureLog() {
 }
 
 // rescueLog writes a deleted log of changes to its name again, before the last descriptor of it is
-// closed. A checkpoint instead could stop halfway, and leave the file damaged.
+// closed. A checkpoint instead could stop halfway, and leave the file damaged. If another file has
+// that name, it only reports the danger.
 func (l *Log) rescueLog() {
-	if !errors.Is(l.present(), errLogDeleted) || l.file.uncopied() == 0 {
+	if !errors.Is(l.present(), errLogLost) || l.file.uncopied() == 0 {
 		return
 	}
 	to, err := os.OpenFile(l.file.log.Name(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

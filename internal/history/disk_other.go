@@ -6,3 +6,6 @@ import "os"
 
 // syncData waits until a file is on disk.
 func syncData(f *os.File) error { return f.Sync() }
+
+// allocate reserves room only on Linux.
+func allocate(*os.File, int64, int64) error { return nil }

@@ -1,0 +1,31 @@
+package history
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+)
+
+// syncData waits until the data of a file is on disk, without its times.
+func syncData(f *os.File) error {
+	for { // a signal can interrupt it on FUSE and CIFS, and a failure is final
+		if err := syscall.Fdatasync(int(f.Fd())); !errors.Is(err, syscall.EINTR) {
+			return os.NewSyscallError("fdatasync", err)
+		}
+	}
+}
+
+// allocate reserves room for n bytes of a file from an offset, and keeps its size. Only a lack of room
+// is an error, because some file systems cannot reserve any.
+func allocate(f *os.File, offset, n int64) error {
+	const keepSize = 1 // FALLOC_FL_KEEP_SIZE
+	for {
+		switch err := syscall.Fallocate(int(f.Fd()), keepSize, offset, n); {
+		case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+			return fmt.Errorf("the disk is full: %w", err)
+		case !errors.Is(err, syscall.EINTR):
+			return nil
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package history_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"parley/internal/history"
+)
+
+const smallDisk = 2 << 20
+
+// onSmallDisk runs a test with the name of a history on a disk of its own. A mount needs a
+// namespace, and so another process.
+func onSmallDisk(t *testing.T, test func(t *testing.T, file string)) {
+	t.Helper()
+	const variable = "TEST_SMALL_DISK"
+	if disk := os.Getenv(variable); disk != "" {
+		must(t, syscall.Mount("none", disk, "tmpfs", 0, fmt.Sprint("size=", smallDisk)))
+		synctest.Test(t, func(t *testing.T) { test(t, filepath.Join(disk, "h.db")) })
+		return
+	}
+	if out, err := exec.CommandContext(t.Context(), "unshare", "-rm", "true").CombinedOutput(); err != nil {
+		t.Skipf("NOT RUN: it needs a mount namespace: %v: %s", err, out)
+	}
+	again := exec.CommandContext(t.Context(), "unshare", "-rm", os.Args[0], "-test.run=^"+t.Name()+"$")
+	again.Env = append(os.Environ(), variable+"="+t.TempDir())
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+// sayUntilFull returns how many messages were stored.
+func (m *model) sayUntilFull() (n int) {
+	for m.say(strings.Repeat("text ", 200)).Stored() {
+		n++
+	}
+	if n == 0 {
+		m.t.Fatal("no message fits:", m.h.Disk().Err)
+	}
+	return n
+}
+
+// A reader makes the log of changes fill the disk. Only a copy into the file ends that.
+func TestFullOfItsOwnLog(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		m := open(t, history.Options{File: file})
+		endRead := holdSnapshot(t, file)
+		m.sayUntilFull()
+		endRead()
+		<-time.After(5 * time.Second)
+		if !m.say(strings.Repeat("text ", 200)).Stored() {
+			t.Error("after the reader has gone:", m.h.Disk().Err)
+		}
+	})
+}
+
+// An operator who needs room deletes the largest file.
+//
+// Rules: X-4
+func TestLogIsDeletedFromAFullDisk(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		m := open(t, history.Options{File: file})
+		for range 20 {
+			m.say("before").Stored()
+		}
+		<-time.After(5 * time.Second) // the log is copied, so it has room for more
+		if err := os.WriteFile(file+".other", make([]byte, smallDisk), 0o600); !errors.Is(err, syscall.ENOSPC) {
+			t.Fatal("the disk is not full:", err)
+		}
+		want := 20 + m.sayUntilFull()
+		<-time.After(5 * time.Second) // the server tries to copy the log
+		must(t, os.Remove(file+"-wal"))
+		m.h.Close(t.Context())
+		must(t, os.Remove(file+".other"))
+		if got := len(exported(t, file)); got != want {
+			t.Errorf("%d of %d messages are left", got, want)
+		}
+	})
+}
