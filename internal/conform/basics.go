@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -149,6 +150,16 @@ func (p *Peer) whyUnended() string {
 // EndingIn returns the habit of a program that puts something before each LF.
 func EndingIn(end, says string) Habit {
 	return Habit{Says: says, Read: func(line string) string { return strings.TrimSuffix(line, end) }}
+}
+
+// Unended returns the habit of a program that sends one kind of line without its LF. The numbers in
+// it may differ. If an LF does follow, that makes an empty line, so those are dropped.
+func Unended(line string) Habit {
+	return Habit{
+		Says:    "the missing newline after " + Quote(line),
+		Unended: regexp.MustCompile("^" + Form(line)),
+		Drop:    isEmpty,
+	}
 }
 
 // Lingering is how long a server keeps reading after it has half-closed (P-15).

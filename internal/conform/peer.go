@@ -39,6 +39,9 @@ func newPeer(t *T, who string, conn net.Conn) *Peer {
 	p := &Peer{Conn: record.New(who, conn, t.log), Name: t.Name(who), t: t, ignored: true}
 	for _, o := range t.habits {
 		p.Delimiter = cmp.Or(o.Habit.Delimiter, p.Delimiter)
+		if o.Habit.Unended != nil {
+			p.Unended = append(p.Unended, o.Habit.Unended)
+		}
 	}
 	t.peers = append(t.peers, p)
 	return p

@@ -199,6 +199,9 @@ type Habit struct {
 
 	Delimiter byte // ends each line instead of the LF; may be 0
 
+	// Unended matches the start of a line that is complete without its LF. It may be nil.
+	Unended *regexp.Regexp
+
 	// Trailer returns the lines to drop if they follow this answer to a command, in their order. It
 	// may be nil.
 	Trailer func(command, answer string) []Want

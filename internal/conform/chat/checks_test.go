@@ -450,6 +450,21 @@ func TestOneCommandHidesNoOther(t *testing.T) {
 	}
 }
 
+func TestOneMissingNewlineCostsOneCheck(t *testing.T) {
+	for broken, answer := range map[string]string{"login": "loginok", "msg-answered": "msgok"} {
+		t.Run(broken, func(t *testing.T) {
+			t.Parallel()
+			server := faulty{end: "\n", unended: answer}
+			opts := conform.Options{Address: server.start(t), Step: 18, Only: []string{"one-connection-one-user"}}
+			for _, r := range run(t, chat.Checks(), opts).Results {
+				if r.Status == conform.Skipped || (r.Status == conform.Failed) != (r.Check.ID == broken) {
+					t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+				}
+			}
+		})
+	}
+}
+
 func TestEchoWithoutAnIDKeepsItsPoints(t *testing.T) {
 	for _, r := range run(t, aboutLines(), conform.Options{Address: early(t, 11), Step: 13}).Results {
 		if right := r.Status == conform.Passed || r.Status == conform.Remark; right != (r.Check.Step < 13) {

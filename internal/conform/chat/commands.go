@@ -82,7 +82,7 @@ func unknownCommand(t *conform.ServerT) {
 			if !isError(part) {
 				return ""
 			}
-			return "it sends this answer without a newline, but others with one"
+			return oneUnended
 		}))
 	}
 }

@@ -241,6 +241,12 @@ func TestSlowServerHasAFilter(t *testing.T) {
 	}
 }
 
+func TestLengthIsNoCauseIfAllNamesAreRefused(t *testing.T) {
+	if r := runAlone(t, "login", conform.Options{Address: startWrong(t, "no-names")}); r.Status != conform.Failed || r.Cause != "" {
+		t.Errorf("%s: %s", r.Status, r.Cause)
+	}
+}
+
 // Each flaw is found by the check for it, which explains it.
 func TestFlawsAreNamed(t *testing.T) {
 	for _, test := range []struct {

@@ -150,12 +150,12 @@ func loginAccepted(t *conform.ServerT) {
 		return strings.Contains(line, alice.Name) && !otherAnswer.MatchString(line)
 	}
 	alice.Send("login " + alice.Name)
-	alice.Expect(conform.Exactly("loginok").Because(func(got string) string {
-		if got == badFormat {
+	alice.Expect(overlookUnended(t, conform.Exactly("loginok").Because(func(got string) string {
+		if got == badFormat && acceptsPlainName(t, alice) {
 			return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows digits, and up to %d characters", len(alice.Name), proto.MaxName)
 		}
 		return overlookWords(t, got, "loginok", alice.Name)
-	}))
+	})))
 	alice.PassOver(isNotice)
 	more := trailer(t, alice, "loginok")
 	refusals := len(more) > 0 && isError(more[0]) && followsRefusal(t, alice)
@@ -182,6 +182,13 @@ func loginAccepted(t *conform.ServerT) {
 		t.FailBecause("it sends an extra line about a client with a login: clients take it for the answer to their next command", conform.ExtraLine,
 			"`loginok` to alice, and no other line to anybody", "the server also sent %s", conform.Quote(notices[0]+"\n"))
 	}
+}
+
+// acceptsPlainName tells a strict server from one that refuses all names, for example with their LF.
+func acceptsPlainName(t *conform.ServerT, p *conform.Peer) bool {
+	p.TrySend("login plain\n")
+	line, _ := p.Line(t.Timeout())
+	return line == "loginok" || line == inUse
 }
 
 func speaksWithoutLogin(t *conform.ServerT) {

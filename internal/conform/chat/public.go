@@ -216,7 +216,7 @@ func msgAnswered(t *conform.ServerT) {
 	alice := chatter(t, "alice")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + t.Text("is anybody here?"))
-	line := alice.Expect(msgok.Because(func(got string) string {
+	want := msgok.Because(func(got string) string {
 		if got == "msgok" {
 			t.Learn(noNumber)
 			return overlookNoNumber(t)
@@ -233,8 +233,8 @@ func msgAnswered(t *conform.ServerT) {
 	}).IfMissing(func(string) string {
 		t.Learn(noAnswer)
 		return overlookSilence(t, alice, "msg")
-	}))
-	noTrailer(t, alice, "msg", line)
+	})
+	noTrailer(t, alice, "msg", alice.Expect(overlookUnended(t, want)))
 }
 
 // overlookAnswer is overlookLine for a server that answers each message with the line got, in

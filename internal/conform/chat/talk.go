@@ -240,6 +240,26 @@ func overlookWords(t *conform.ServerT, got, right, name string) (why string) {
 	return overlookLine(t, got, right, name)
 }
 
+const oneUnended = "it sends this answer without a newline, but others with one"
+
+// overlookUnended returns a want that also explains its answer without an LF, and makes the other checks
+// overlook that. A message from another check may follow such an answer in the same line.
+func overlookUnended(t *conform.ServerT, want conform.Want) conform.Want {
+	before := func(why func(string) string) func(string) string {
+		return func(got string) string {
+			if answer, _, _ := strings.Cut(got, "msg "); want.Is(answer) {
+				t.Overlook(conform.Unended(answer))
+				return oneUnended
+			}
+			if why == nil {
+				return ""
+			}
+			return why(got)
+		}
+	}
+	return want.Because(before(want.Why)).IfMissing(before(want.WhyNone))
+}
+
 // otherAnswer matches lines that answer a known command.
 var otherAnswer = regexp.MustCompile(`(?i)^(msg|login|mode)(ok|err)\b|^(msg|privmsg|supported|users|inbox|joke)\b`)
 

@@ -300,7 +300,7 @@ func (w *wrong) find(name string) *guest {
 
 func (w *wrong) login(g *guest, name string) string {
 	switch {
-	case name == "" || strings.Contains(name, " ") || w.flaw == "short-names" && len(name) > 12:
+	case name == "" || strings.Contains(name, " ") || w.flaw == "no-names" || w.flaw == "short-names" && len(name) > 12:
 		return "loginerr incorrect username format"
 	case w.find(name) != nil:
 		return "loginerr username already in use"

@@ -52,7 +52,7 @@ func sync(t *conform.ClientT) {
 		return
 	}
 	if p.IsEnded() || t.ByHand() || p.Pending() != "" {
-		p.Expect(sends("sync")) // fails with the reason
+		p.Expect(sends("sync").IfMissing(whyUnended(t, p))) // fails with the reason
 	}
 	const expected = `"sync\n"`
 	if came {
@@ -91,6 +91,22 @@ func sync(t *conform.ClientT) {
 		}
 	}
 	t.Fail(conform.MissingLine, expected, "it connected and sent nothing for %v", t.Timeout())
+}
+
+// whyUnended explains a part of sync. If only its LF is missing, and the next command has one, the
+// other checks overlook that.
+func whyUnended(t *conform.ClientT, p *conform.Peer) func(part string) string {
+	return func(part string) string {
+		if part == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
+			t.Note("The line has no end. If the next one has, the other checks can continue.")
+			t.Manages(func() {
+				t.Choose("login", user(t))
+				p.Expect(anything)
+				t.Overlook(conform.Unended(part))
+			})
+		}
+		return sends("sync").WhyNone(part)
+	}
 }
 
 // showsAtOnce reports whether the program shows a message that it has not asked for.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"regexp"
 	"sync"
 	"time"
 )
@@ -29,6 +30,9 @@ type Conn struct {
 	Who       string // its name in the log and the report: alice, bob
 	Arrived   func() // called when something has arrived; may be nil. Set it before Receive
 	Delimiter byte   // ends each received line: usually an LF. Set it before Receive
+
+	// Unended matches lines that need no delimiter. Each expression begins with ^, and never includes one.
+	Unended []*regexp.Regexp
 
 	conn net.Conn
 	log  *Log
@@ -131,20 +135,29 @@ func (c *Conn) Next(ctx context.Context) (line string, err error) {
 func (c *Conn) take() (line string, ok bool, end error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	for _, unended := range c.Unended {
+		if n := len(unended.Find(c.unread)); n > 0 {
+			return c.remove(n, 0), true, nil
+		}
+	}
 	length := bytes.IndexByte(c.unread[c.partial:], c.Delimiter)
 	if length < 0 {
 		c.partial = len(c.unread)
 		return "", false, c.end
 	}
-	length += c.partial
+	return c.remove(c.partial+length, 1), true, nil
+}
+
+// remove returns the first line, and drops the delimiters behind it.
+func (c *Conn) remove(length, delimiters int) (line string) {
 	line = string(c.unread[:length])
-	c.unread, c.partial = c.unread[length+1:], 0
-	if c.taken += length + 1; c.taken > len(c.unread) { // so copying costs no more than taking
+	c.unread, c.partial = c.unread[length+delimiters:], 0
+	if c.taken += length + delimiters; c.taken > len(c.unread) { // so copying costs no more than taking
 		c.unread, c.taken = append([]byte(nil), c.unread...), 0
 	}
-	c.lines--
-	c.log.Unread.Add(-int64(length + 1))
-	return line, true, nil
+	c.lines -= delimiters
+	c.log.Unread.Add(-int64(length + delimiters))
+	return line
 }
 
 // Peek returns the next line without removing it, if it has arrived.

@@ -35,7 +35,7 @@ func (c *menuClient) send(command, arguments string) error {
 	}
 	end := "\n"
 	switch {
-	case c.has("client-forgets-the-newline"):
+	case c.has("client-forgets-the-newline"), c.has("client-sync-without-newline") && line == "sync":
 		end = ""
 	case c.has("client-forgets-to-flush"):
 		return nil

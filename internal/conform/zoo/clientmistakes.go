@@ -35,6 +35,7 @@ var clientFlaws = []flaw{
 	{"client-without-sync", proto.P41, "client-sync", "does not send sync"},
 	{"client-sends-async-for-sync", proto.P41, "client-sync", "sends async instead of sync"},
 	{"client-forgets-the-newline", proto.P41, "client-sync", "sends its commands without a newline"},
+	{"client-sync-without-newline", proto.P41, "client-sync", "sends only sync without a newline"},
 	{"client-forgets-to-flush", proto.P41, "client-sync", "writes its commands to a buffer, and does not flush it"},
 	{"client-asks-for-help-first", proto.P41, "client-sync", "sends help before sync"},
 	{"client-writes-utf16", proto.P41, "client-sync", "encodes its commands as UTF-16"},

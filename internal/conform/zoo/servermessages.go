@@ -281,7 +281,9 @@ func (m *member) deliveredNow(now time.Time) int {
 // answer sends a line or a block of lines to the client that sent the command.
 func (c *chat) answer(m *member, answer string) {
 	end := c.lineEnd()
-	if c.has("forgets-one-newline") && answer == unsupported {
+	if c.has("forgets-one-newline") && answer == unsupported ||
+		c.has("loginok-without-newline") && answer == "loginok" ||
+		c.has("msgok-without-newline") && strings.HasPrefix(answer, "msgok") {
 		end = ""
 	}
 	m.out.add(answer+end, false)

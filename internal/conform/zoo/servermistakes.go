@@ -61,6 +61,8 @@ var chatFlaws = []flaw{
 	// Commands.
 	{"silent-at-the-unknown", proto.P30, "unknown-command", "does not answer unknown commands"},
 	{"forgets-one-newline", proto.P30, "unknown-command", "answers unknown commands without a newline"},
+	{"loginok-without-newline", proto.P22, "login", "sends loginok without a newline"},
+	{"msgok-without-newline", proto.P50, "msg-answered", "sends msgok without a newline"},
 	{"dies-without-an-argument", proto.P50, "msg-without-text", "stops to serve a client that sends msg or login without an argument"},
 	{"answers-once", proto.P43, "answers", "answers the first command of each client, and no other"},
 	{"closes-after-an-error", proto.P30, "unknown-command", "closes the connection after an unknown command"},
