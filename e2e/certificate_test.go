@@ -100,11 +100,29 @@ func nextCertificate(t *testing.T, port string, roots *x509.CertPool, old *x509.
 	return next
 }
 
+func awaitReport(t *testing.T, address, want string) {
+	t.Helper()
+	eventually(t, func() error {
+		answer, err := http.Get("http://" + address)
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		if body, _ := io.ReadAll(answer.Body); !strings.Contains(string(body), want) {
+			return fmt.Errorf("%s lacks %q", address, want)
+		}
+		return nil
+	})
+}
+
 func TestACME(t *testing.T) {
 	port := freePort(t)
 	env, flags, roots := authority(t, port, 24*time.Hour)
-	s := serveWith(t, env, flags...)
+	admin := "127.0.0.1:" + freePort(t)
+	s := serveWith(t, env, append(flags, "--admin", admin)...)
 	s.log.await(t, "check that port 443 of the host leads to")
+	awaitReport(t, admin+"/healthz", "has not issued")
+	awaitReport(t, admin+"/metrics", "expiry_timestamp_seconds 1\n")
 	s.user("alice") // the plain port does not depend on it
 	s.stop()
 
@@ -128,4 +146,41 @@ func TestACMERenewal(t *testing.T) {
 	env, flags, roots := authority(t, port, 15*time.Second)
 	serveWith(t, env, append(flags, "--tls-listen", "127.0.0.1:"+port)...)
 	nextCertificate(t, port, roots, nextCertificate(t, port, roots, nil))
+}
+
+// An operator first tries an authority's test service.
+func TestACMEChangesAuthority(t *testing.T) {
+	port, cache := freePort(t), t.TempDir()
+	for range 2 {
+		env, flags, roots := authority(t, port, 24*time.Hour)
+		s := serveWith(t, env, append(flags, "--tls-listen", "127.0.0.1:"+port, "--acme-cache", cache)...)
+		nextCertificate(t, port, roots, nil)
+		s.stop()
+	}
+}
+
+func TestACMERenewalWithoutCache(t *testing.T) {
+	t.Parallel() // it waits for the certificate to age
+	port, dir := freePort(t), t.TempDir()
+	cache := filepath.Join(dir, "cache")
+	env, flags, roots := authority(t, port, 15*time.Second)
+	s := serveWith(t, env, append(flags, "--tls-listen", "127.0.0.1:"+port, "--acme-cache", cache)...)
+	first := nextCertificate(t, port, roots, nil)
+	must(t, os.Rename(cache, cache+".old"))
+	write(t, dir, "cache", "no folder")
+	nextCertificate(t, port, roots, first)
+	s.log.await(t, "could not write to --acme-cache")
+}
+
+func TestACMEExpiry(t *testing.T) {
+	t.Parallel() // it waits for the certificate to age
+	port, admin, cache := freePort(t), "127.0.0.1:"+freePort(t), t.TempDir()
+	var s *server
+	t.Run("the authority ends with this part", func(part *testing.T) {
+		env, flags, roots := authority(part, port, 15*time.Second)
+		s = serveWith(t, env, append(flags, "--tls-listen", "127.0.0.1:"+port, "--acme-cache", cache, "--admin", admin)...)
+		nextCertificate(part, port, roots, nil)
+	})
+	awaitReport(t, admin+"/healthz", "has expired")
+	s.log.await(t, "the certificate was not renewed")
 }

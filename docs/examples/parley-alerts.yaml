@@ -31,3 +31,4 @@ groups:
         for: 1m
       - alert: ParleyCertificateExpires # replace the files; with acme, check that port 443 is reachable
         expr: (parley_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        for: 5m

@@ -2,11 +2,14 @@ package server
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -27,8 +30,11 @@ type ACME struct {
 }
 
 // askAgain is the longest time between two requests to autocert. Authorities allow only a few failed
-// orders an hour.
-const askAgain = 15 * time.Minute
+// orders an hour. The second request comes sooner, because the network or the clock may be late at a boot.
+const (
+	askAgain = 15 * time.Minute
+	askSoon  = 2 * time.Minute // autocert repeats an error for a minute
+)
 
 func (a ACME) validate() error {
 	_, err := web.ParseOrigin(a.Host)
@@ -45,16 +51,39 @@ func (a ACME) validate() error {
 	return nil
 }
 
+// folder returns the cache of this authority. Otherwise a certificate from a trial with another one
+// would stay in use for months.
+func (a ACME) folder() string {
+	if a.Directory == "" || a.Directory == acme.LetsEncryptURL {
+		return a.Cache
+	}
+	return filepath.Join(a.Cache, fmt.Sprintf("%.8x", sha256.Sum256([]byte(a.Directory))))
+}
+
+// cache logs what it cannot store. With an error, autocert would silently discard a renewed certificate.
+type cache struct {
+	autocert.DirCache
+	log *slog.Logger
+}
+
+// Put implements [autocert.Cache].
+func (c cache) Put(ctx context.Context, name string, data []byte) error {
+	if err := c.DirCache.Put(ctx, name, data); err != nil {
+		c.log.Error("could not write to --acme-cache: the next start may have to order another certificate", "error", err)
+	}
+	return nil
+}
+
 // useACME makes c follow the certificate of an authority, and config answer its challenges
 // (RFC 8737). Other handshakes never reach autocert, so clients can neither cause orders nor
 // wait for one.
 func (c *certificate) useACME(a ACME, config *tls.Config) error {
-	if err := writable(a.Cache); err != nil { // autocert would ignore that, and order at each start
+	if err := writable(a.folder()); err != nil { // each start would order a certificate
 		return err
 	}
 	manager := &autocert.Manager{
 		Prompt: autocert.AcceptTOS, HostPolicy: autocert.HostWhitelist(a.Host),
-		Cache: autocert.DirCache(a.Cache), Client: &acme.Client{DirectoryURL: a.Directory},
+		Cache: cache{autocert.DirCache(a.folder()), c.log}, Client: &acme.Client{DirectoryURL: a.Directory},
 	}
 	challenge := &tls.Config{MinVersion: tls.VersionTLS12, CurvePreferences: curves, NextProtos: []string{acme.ALPNProto}, GetCertificate: manager.GetCertificate}
 	check := config.GetConfigForClient
@@ -65,8 +94,7 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 		return challenge, nil
 	}
 	c.follow = func(ctx context.Context) {
-		for c.obtain(ctx, manager, a.Host) {
-			pause := askAgain
+		for pause := askSoon; c.obtain(ctx, manager, a.Host); pause = askAgain {
 			if pair := c.current.Load(); pair != nil { // private authorities issue some for minutes
 				pause = min(pause, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/10)
 			}
@@ -94,9 +122,11 @@ func (c *certificate) obtain(ctx context.Context, manager *autocert.Manager, hos
 	}
 	if err != nil {
 		c.log.Error("no certificate from the authority: check that port 443 of the host leads to --web or --tls-listen",
-			"host", host, "error", err, "retry_in", askAgain)
+			"host", host, "error", err)
 	} else if old := c.current.Swap(pair); old == nil || !old.Leaf.Equal(pair.Leaf) {
 		c.log.Info("new certificate", "names", pair.Leaf.DNSNames, "expires", pair.Leaf.NotAfter)
+	} else if err := c.failure(time.Now()); err != nil { // autocert hides why, and its timer stops while the machine sleeps
+		c.log.Error("the certificate was not renewed: start the server again to order one", "host", host, "error", err)
 	}
 	return true
 }

@@ -60,6 +60,10 @@ func (s *Server) reports() http.Handler {
 			_, _ = fmt.Fprintf(w, "ok, but messages are not stored: %v\n", err)
 			return
 		}
+		if err := s.certificate.failure(time.Now()); err != nil {
+			_, _ = fmt.Fprintf(w, "ok, but %v\n", err)
+			return
+		}
 		_, _ = w.Write([]byte("ok\n")) // an asker who has left needs no answer
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {

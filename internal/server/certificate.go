@@ -21,6 +21,8 @@ import (
 // lookAgain is the time between two checks of a certificate's files.
 const lookAgain = 2 * time.Second
 
+var errNotIssued = errors.New("the authority has not issued a certificate yet")
+
 // certificate is a certificate with its key. Its files or its authority may replace it while
 // the server runs. New connections use the new one; existing connections are not
 // affected.
@@ -73,7 +75,7 @@ func (c *certificate) config() *tls.Config {
 		},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			if c.current.Load() == nil {
-				return nil, errors.New("the authority has not issued a certificate yet")
+				return nil, errNotIssued
 			}
 			pair := *c.current.Load()
 			key := pair.PrivateKey.(crypto.Signer) // no source has others
@@ -90,10 +92,28 @@ func (c *certificate) load() error {
 	if err := cmp.Or(chainErr, keyErr, err); err != nil {
 		return fmt.Errorf("%s and %s: %w", c.certFile, c.keyFile, err)
 	}
-	if now := time.Now(); now.After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("%s: the certificate has expired on %s", c.certFile, pair.Leaf.NotAfter.Format(time.DateOnly))
+	if err := checkExpiry(&pair, time.Now()); err != nil {
+		return fmt.Errorf("%s: %w", c.certFile, err)
 	}
 	c.current.Store(&pair)
+	return nil
+}
+
+// failure says why clients cannot use TLS. c is nil in a server without TLS.
+func (c *certificate) failure(now time.Time) error {
+	switch {
+	case c == nil:
+		return nil
+	case c.current.Load() == nil:
+		return errNotIssued
+	}
+	return checkExpiry(c.current.Load(), now)
+}
+
+func checkExpiry(pair *tls.Certificate, now time.Time) error {
+	if now.After(pair.Leaf.NotAfter) {
+		return fmt.Errorf("the certificate has expired on %s", pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
 	return nil
 }
 

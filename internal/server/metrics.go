@@ -73,13 +73,8 @@ func (s *Server) registerSessions(r registry) {
 	for _, result := range session.LoginResults() {
 		r.counter("parley_logins_total", "`login` commands, by result.", stats.Logins[result].Load, "result", result.String())
 	}
-	r.gauge("parley_certificate_expiry_timestamp_seconds", "Time at which the certificate expires, in seconds since 1970; 0 without one.",
-		func() int {
-			if s.Certificate() == nil {
-				return 0
-			}
-			return int(s.Certificate().NotAfter.Unix())
-		})
+	r.gauge("parley_certificate_expiry_timestamp_seconds",
+		"Time at which the certificate expires, in seconds since 1970. It is 0 without TLS, and 1 until the first one is issued.", s.expiry)
 	r.gauge("parley_queued_bytes", "Bytes that wait to be sent to chat clients.", func() (queued int) {
 		s.loop.Do(func() {
 			for p := range s.peers {

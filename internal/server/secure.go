@@ -51,3 +51,15 @@ func (s *Server) Certificate() *x509.Certificate {
 	}
 	return s.certificate.current.Load().Leaf
 }
+
+// expiry returns when the certificate expires, in seconds since 1970. A missing one counts as long
+// expired, so that the same alert covers it.
+func (s *Server) expiry() int {
+	switch {
+	case s.certificate == nil:
+		return 0
+	case s.Certificate() == nil:
+		return 1
+	}
+	return int(s.Certificate().NotAfter.Unix())
+}
