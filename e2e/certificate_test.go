@@ -87,7 +87,11 @@ func authority(t *testing.T, port string, lifetime time.Duration) (env, flags []
 func nextCertificate(t *testing.T, port string, roots *x509.CertPool, old *x509.Certificate) (next *x509.Certificate) {
 	t.Helper()
 	eventually(t, func() error {
-		conn, err := tls.Dial("tcp", "127.0.0.1:"+port, &tls.Config{ServerName: publicName, RootCAs: roots})
+		conn, err := tls.Dial("tcp", "127.0.0.1:"+port, &tls.Config{
+			ServerName: publicName, RootCAs: roots,
+			// Most clients ask for a session ticket. Before TLS 1.3, that is a part of the handshake.
+			ClientSessionCache: tls.NewLRUClientSessionCache(1), MaxVersion: tls.VersionTLS12,
+		})
 		if err != nil {
 			return err
 		}

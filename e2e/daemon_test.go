@@ -66,10 +66,13 @@ func (o *output) await(t *testing.T, text string) {
 // lastPort is below the range from which the kernel chooses, so other tests do not take the next ones.
 var lastPort = 20_000 + rand.IntN(10_000)
 
+var choosingPort sync.Mutex // guards lastPort
+
 // freePort returns a port for a program that cannot report which one it got.
-// Only one of the parallel tests may call it.
 func freePort(t *testing.T) string {
 	t.Helper()
+	choosingPort.Lock()
+	defer choosingPort.Unlock()
 	eventually(t, func() error {
 		lastPort++
 		ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", lastPort))

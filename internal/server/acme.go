@@ -89,7 +89,7 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 	check := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if _, err := check(hello); err != nil || !slices.Equal(hello.SupportedProtos, challenge.NextProtos) {
-			return config, err
+			return nil, err // the listener's own settings stay
 		}
 		return challenge, nil
 	}
