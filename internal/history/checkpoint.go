@@ -49,6 +49,9 @@ func (f *file) reserve(tx *sql.Tx) error {
 	if f.data == nil || lockByName {
 		return nil
 	}
+	if _, err := tx.Exec("SAVEPOINT flush"); err != nil { // FTS5 would add its pages only in the commit
+		return err
+	}
 	var pages, size int64
 	info, err := f.data.Stat()
 	err = cmp.Or(err, tx.QueryRow("PRAGMA page_count").Scan(&pages), tx.QueryRow("PRAGMA page_size").Scan(&size))

@@ -23,7 +23,7 @@ func allocate(f *os.File, offset, n int64) error {
 	for {
 		switch err := syscall.Fallocate(int(f.Fd()), keepSize, offset, n); {
 		case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-			return fmt.Errorf("the disk is full: %w", err)
+			return fmt.Errorf("%w: %w", errNoRoom, err)
 		case !errors.Is(err, syscall.EINTR):
 			return nil
 		}

@@ -339,3 +339,15 @@ func TestDamagedIndexStaysReported(t *testing.T) {
 		}
 	})
 }
+
+// A clock that is a little behind puts young messages into the future. One from 1970 must not take them along.
+func TestTwoWrongClocks(t *testing.T) {
+	file := stored(t, "young", "from 1970")
+	edit(t, file, "UPDATE message SET at = iif(text = 'young', at + 2 * 3600000, 0)")
+	m := open(t, history.Options{File: file, Retention: history.Retention{For: 24 * time.Hour}})
+	m.h.Prune()
+	m.h.Close(t.Context())
+	if left := exported(t, file); len(left) != 2 {
+		t.Errorf("only %v is left", left)
+	}
+}

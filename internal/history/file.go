@@ -7,6 +7,8 @@ import (
 	_ "embed" // the schema
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"net/url"
 	"os"
 	"strings"
@@ -32,6 +34,7 @@ const (
 var (
 	errForeign   = errors.New("it is a database, but not one of parley's")
 	errDirectory = errors.New("it is a directory")
+	errNoRoom    = errors.New("the disk is full")
 	errHangs     = errors.New("the disk does not answer")
 )
 
@@ -174,6 +177,10 @@ func (f *file) syncError() error {
 
 // check looks for damage in the messages: a server must not write to a damaged file.
 func (f *file) check() error {
+	if f.data != nil {
+		// This fills the system's cache. SQLite reads single pages, which took minutes on a slow disk.
+		_, _ = io.Copy(io.Discard, io.NewSectionReader(f.data, 0, math.MaxInt64)) // SQLite reports a failure
+	}
 	var found string
 	if err := f.read.QueryRow("PRAGMA quick_check(message)").Scan(&found); err != nil {
 		return err

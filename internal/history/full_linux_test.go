@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,7 +18,7 @@ import (
 
 const smallDisk = 2 << 20
 
-// onSmallDisk runs a test with the name of a history on a disk of its own. A mount needs a
+// onSmallDisk runs a test with the name of a history on a separate disk. A mount needs a
 // namespace, and so another process.
 func onSmallDisk(t *testing.T, test func(t *testing.T, file string)) {
 	t.Helper()
@@ -34,6 +35,15 @@ func onSmallDisk(t *testing.T, test func(t *testing.T, file string)) {
 	again.Env = append(os.Environ(), variable+"="+t.TempDir())
 	if out, err := again.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
+	}
+}
+
+// fillDisk fills the disk with another file. By then the log is copied, so it has room for more.
+func fillDisk(t *testing.T, file string) {
+	t.Helper()
+	<-time.After(5 * time.Second)
+	if err := os.WriteFile(file+".other", make([]byte, smallDisk), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatal("the disk is not full:", err)
 	}
 }
 
@@ -71,10 +81,7 @@ func TestLogIsDeletedFromAFullDisk(t *testing.T) {
 		for range 20 {
 			m.say("before").Stored()
 		}
-		<-time.After(5 * time.Second) // the log is copied, so it has room for more
-		if err := os.WriteFile(file+".other", make([]byte, smallDisk), 0o600); !errors.Is(err, syscall.ENOSPC) {
-			t.Fatal("the disk is not full:", err)
-		}
+		fillDisk(t, file)
 		want := 20 + m.sayUntilFull()
 		<-time.After(5 * time.Second) // the server tries to copy the log
 		must(t, os.Remove(file+"-wal"))
@@ -82,6 +89,27 @@ func TestLogIsDeletedFromAFullDisk(t *testing.T) {
 		must(t, os.Remove(file+".other"))
 		if got := len(exported(t, file)); got != want {
 			t.Errorf("%d of %d messages are left", got, want)
+		}
+	})
+}
+
+// A removal first makes the index larger, and that only in its commit.
+func TestRetentionOnAFullDisk(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		m := open(t, history.Options{File: file, Retention: history.Retention{Lines: 1}})
+		synctest.Wait() // for the removal at the start
+		var words strings.Builder
+		for i := range 3000 {
+			words.WriteString(strconv.FormatInt(int64(i), 36) + " ")
+		}
+		m.say(words.String(), "kept").Stored()
+		fillDisk(t, file)
+		<-time.After(history.PruneEvery)
+		must(t, os.Remove(file+"-wal")) // the file must have everything
+		m.h.Close(t.Context())
+		must(t, os.Remove(file+".other"))
+		if got := len(exported(t, file)); got != 1 {
+			t.Errorf("%d messages are left", got)
 		}
 	})
 }

@@ -112,7 +112,7 @@ func Open(opts Options) (*Log, error) {
 		return l, nil
 	}
 	if err := l.open(); err != nil {
-		if hasCode(err, ioError) {
+		if hasCode(err, ioError) || hasCode(err, cannotOpen) {
 			err = fmt.Errorf("%w; make sure that the disk has room", err)
 		}
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -40,9 +41,9 @@ func ParseRetention(text string) (Retention, error) {
 const pruneEvery = time.Minute
 
 // tooMany and tooOld find the newest ID that is not to be kept. ?1 is how many are kept; or
-// what is old, and ?2 now.
+// what is old, and ?2 what is as far ahead.
 //
-// Messages whose time is in the future were sent when a clock was wrong. Nobody knows their age, but
+// Messages whose time is beyond that were sent when a clock was wrong. Nobody knows their age, but
 // they are older than those behind them, and go together with the first of these. A clock may also
 // have been behind, as in a computer without a battery: a message goes only if those before it go.
 const (
@@ -74,7 +75,7 @@ func (l *Log) expired() (upTo sql.Null[int64], err error) {
 	which, args := tooMany, []any{l.opts.Retention.Lines}
 	if l.opts.Retention.For > 0 {
 		now := l.now()
-		which, args = tooOld, []any{now.Add(-l.opts.Retention.For).UnixMilli(), now.UnixMilli()}
+		which, args = tooOld, []any{now.Add(-l.opts.Retention.For).UnixMilli(), now.Add(l.opts.Retention.For).UnixMilli()}
 	}
 	if err = l.file.askDisk(l.life); err == nil {
 		err = l.file.read.QueryRowContext(l.life, "SELECT ("+which+")", args...).Scan(&upTo)
@@ -92,10 +93,14 @@ func (l *Log) removeUpTo(id int64) error {
 		most := amount{stepLines + 2*(now.lines-before.lines), min(maxGroup+2*(now.bytes-before.bytes), maxRemoval)}
 		before = now
 		var removed int64
-		err := l.file.step(func(tx *sql.Tx) (err error) {
+		remove := func(tx *sql.Tx) (err error) {
 			removed, err = removeSome(tx, most, "id <= ?1", "lost = max(lost, ?1)", id)
 			return err
-		})
+		}
+		err := l.file.step(remove)
+		if errors.Is(err, errNoRoom) && l.file.emptyLog() == nil { // a removal first makes the index larger
+			err = l.file.step(remove)
+		}
 		if err != nil || removed == 0 {
 			return err
 		}
