@@ -265,6 +265,7 @@ func (l *link) noteLease(stored time.Time) {
 		l.endOldLeases(l.renewed) // not stored: after an outage, the others need a moment to come back
 	}
 	l.renewed = stored
+	l.backdateLeases()
 }
 
 // gained gives one of our connections the name that the log has brought for it.

@@ -21,6 +21,16 @@ func (l *link) endOldLeases(now time.Time) {
 	}
 }
 
+// backdateLeases makes no lease newer than our own, which NATS has just stored. If its clock has
+// stepped back, the lease of a dead node would otherwise last for the whole step.
+func (l *link) backdateLeases() {
+	for id, lease := range l.presence.leases {
+		if lease.stored.After(l.renewed) {
+			l.presence.leases[id] = renewal{lease.sequence, l.renewed}
+		}
+	}
+}
+
 // releaseRevived deletes the names that NATS has, although this node has seen their end. Otherwise
 // the next node that joins would believe them. The loop does not call it.
 func (l *link) releaseRevived() {

@@ -130,7 +130,7 @@ func TestClockOfNATSStepsBack(t *testing.T) {
 	one := open(t, nats, editing(nats.ClientURL(), func(e *cluster.Entry) bool {
 		if stepped = stepped || e.Key == there.Lease(); stepped {
 			e.Time = e.Time.Add(-time.Minute)
-			if strings.HasPrefix(e.Key, strings.TrimSuffix(cluster.Identity{Node: "one"}.Lease(), ".")) {
+			if isLeaseOfOne(e) {
 				renewals.Add(1)
 			}
 		}
@@ -142,4 +142,28 @@ func TestClockOfNATSStepsBack(t *testing.T) {
 	if users := usersOf(one); users != "users amy\n" {
 		t.Errorf("got %q", users)
 	}
+}
+
+// After a power cut, NATS may start with a clock that is behind the last lease of a dead node.
+//
+// Rules: P-11, P-55
+func TestLeaseFromTheFuture(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	var skipped time.Duration // so that the test need not wait
+	one := open(t, nats, editing(nats.ClientURL(), func(e *cluster.Entry) bool {
+		if e.Key == there.Lease() {
+			e.Time = e.Time.Add(24 * time.Hour)
+		} else if isLeaseOfOne(e) {
+			skipped += 20 * time.Second
+			e.Time = e.Time.Add(skipped)
+		}
+		return true
+	}))
+	one.Write(cluster.Entry{Key: there.Lease()})
+	one.Write(cluster.Entry{Key: "ghost", Value: cluster.HolderOf(there, 1, 0).Encode()})
+	eventually(t, "the ghost is gone", func() bool { return usersOf(one) == "users\n" })
+}
+
+func isLeaseOfOne(e *cluster.Entry) bool {
+	return strings.HasPrefix(e.Key, strings.TrimSuffix(cluster.Identity{Node: "one"}.Lease(), "."))
 }
