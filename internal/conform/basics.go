@@ -153,12 +153,11 @@ func EndingIn(end, says string) Habit {
 }
 
 // Unended returns the habit of a program that sends one kind of line without its LF. The numbers in
-// it may differ. If an LF does follow, that makes an empty line, so those are dropped.
+// it may differ.
 func Unended(line string) Habit {
 	return Habit{
 		Says:    "the missing newline after " + Quote(line),
 		Unended: regexp.MustCompile("^" + Form(line)),
-		Drop:    isEmpty,
 	}
 }
 

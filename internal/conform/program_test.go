@@ -397,3 +397,25 @@ func TestRestartFails(t *testing.T) {
 		}
 	}
 }
+
+// In Java, an exception in the accept loop ends neither the program nor its listener.
+func TestFreshServerStopsAnswering(t *testing.T) {
+	var clients atomic.Int32
+	program := newFake(t, func(conn net.Conn) bool {
+		if conn.Read(make([]byte, 100)); clients.Add(1) == 1 {
+			conn.Write([]byte("cmderr command not supported\n"))
+		}
+		io.Copy(io.Discard, conn)
+		return false
+	})
+	c := check("two", func(t *conform.ServerT) {
+		clients.Store(0)
+		t.Connect("alice")
+		t.Connect("bob")
+	})
+	c.Phase = conform.Last
+	r := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program, Timeout: time.Second}, c).Results[0]
+	if r.Status != conform.Failed || r.Printed != "hello" {
+		t.Errorf("%s: %s; it has printed %q", r.Status, r.Message, r.Printed)
+	}
+}

@@ -18,6 +18,8 @@ type ServerT struct {
 	fence *Fence // nil if the server does not answer anything yet
 	start int    // of the server's program, see [host.ready]
 	used  bool   // another check has used this start
+
+	served bool // a client of [ServerT.Connect] has got its answer
 }
 
 // Fence is a command without effect whose answer is recognisable. Everything that the
@@ -115,7 +117,8 @@ func (t *ServerT) open(who string) net.Conn {
 }
 
 // Connect connects and waits for an answer, so that the server knows the connection. If
-// no answer comes, it skips the check: other checks cover that.
+// no answer comes, it skips the check: other checks cover that. They do not if a fresh server has
+// answered this check's earlier clients, so that fails it.
 func (t *ServerT) Connect(who string) *Peer { return t.connectWithin(t.opts.Timeout, who) }
 
 func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
@@ -124,9 +127,14 @@ func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 		return p
 	}
 	p.Send(t.fence.Command)
-	if line, err := p.nextExcept(d, t.isMessage); err != nil || !t.fence.Is(line) {
+	line, err := p.nextExcept(d, t.isMessage)
+	if err != nil && t.served && t.opts.Server != nil && t.run.alone && !t.used {
+		p.missing(Want{Says: "the answer to " + Quote(t.fence.Command) + ", as for the clients before"}, err)
+	}
+	if err != nil || !t.fence.Is(line) {
 		t.Skip("it requires an answer to %s, which did not come", Quote(t.fence.Command))
 	}
+	t.served = true
 	t.run.answered.Store(true)
 	return p
 }

@@ -319,7 +319,7 @@ func manyConnections(t *conform.ServerT) {
 		p.Expect(conform.Want{
 			Says: fmt.Sprintf("the answer to %s, for each of %d", conform.Quote(fence.Command+"\n"), many), Is: fence.Is,
 			WhyNone: func(string) string {
-				if _, late := p.Line(conform.Silence); late { // the others are still there, so they were not the reason
+				if _, late := p.Line(conform.Silence); late || len(peers) == 1 { // then other clients are not the reason
 					return ""
 				}
 				t.Note("Nothing comes. All other clients disconnect.")

@@ -43,6 +43,7 @@ type Conn struct {
 	lines    int   // the complete lines in unread
 	taken    int   // the bytes before unread that its array may still hold
 	partial  int   // the first bytes of unread that have no line end
+	mayEnd   bool  // the last line was taken without its delimiter
 	end      error // why nothing more will arrive; nil while something may
 	dropped  bool  // the other side ended the connection first
 	leaving  bool  // this side has closed its sending side, or both
@@ -135,10 +136,9 @@ func (c *Conn) Next(ctx context.Context) (line string, err error) {
 func (c *Conn) take() (line string, ok bool, end error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, unended := range c.Unended {
-		if n := len(unended.Find(c.unread)); n > 0 {
-			return c.remove(n, 0), true, nil
-		}
+	if n := c.unendedLength(); n > 0 {
+		c.mayEnd = true
+		return c.remove(n, 0), true, nil
 	}
 	length := bytes.IndexByte(c.unread[c.partial:], c.Delimiter)
 	if length < 0 {
@@ -146,6 +146,20 @@ func (c *Conn) take() (line string, ok bool, end error) {
 		return "", false, c.end
 	}
 	return c.remove(c.partial+length, 1), true, nil
+}
+
+// unendedLength returns the length of the first line if it needs no delimiter, or 0. It drops one that
+// has followed the last such line after all.
+func (c *Conn) unendedLength() (length int) {
+	if rest := bytes.TrimPrefix(c.unread, []byte("\r")); c.mayEnd && len(rest) > 0 {
+		if c.mayEnd = false; rest[0] == c.Delimiter {
+			c.remove(len(c.unread)-len(rest), 1)
+		}
+	}
+	for _, unended := range c.Unended {
+		length = max(length, len(unended.Find(c.unread)))
+	}
+	return length
 }
 
 // remove returns the first line, and drops the delimiters behind it.
@@ -164,6 +178,9 @@ func (c *Conn) remove(length, delimiters int) (line string) {
 func (c *Conn) Peek() (line string, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if n := c.unendedLength(); n > 0 {
+		return string(c.unread[:n]), true
+	}
 	before, _, ok := bytes.Cut(c.unread, []byte{c.Delimiter})
 	return string(before), ok
 }

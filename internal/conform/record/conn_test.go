@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -80,5 +81,24 @@ func TestTakenLinesAreFreed(t *testing.T) {
 			t.Errorf("after lines of %d bytes, the connection holds %d", length, held)
 		}
 		conn.Close()
+	}
+}
+
+// Only the first LF behind an unended line belongs to it.
+func TestUnended(t *testing.T) {
+	here, there := net.Pipe()
+	defer here.Close()
+	go func() {
+		defer there.Close()
+		io.WriteString(there, "okone\n\nok\r\nok\n\nok")
+	}()
+	conn := record.New("alice", here, &record.Log{Began: time.Now(), Unread: new(atomic.Int64)})
+	conn.Unended = []*regexp.Regexp{regexp.MustCompile("^ok")}
+	conn.Receive()
+	for _, want := range []string{"ok", "one", "", "ok", "ok", "", "ok"} {
+		peeked, _ := conn.Peek()
+		if line, err := conn.Next(t.Context()); line != want || peeked != want || err != nil {
+			t.Fatalf("%q, then %q and %v, want %q", peeked, line, err, want)
+		}
 	}
 }
