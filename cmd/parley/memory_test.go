@@ -108,6 +108,19 @@ func TestRaisedMemoryLimitIsLogged(t *testing.T) {
 	}
 }
 
+func TestMemoryLimitAboveTheMachineIsLogged(t *testing.T) {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	for limit, warns := range map[int64]bool{256 << 20: false, 1 << 50: true} {
+		var log strings.Builder
+		f := serveFlags{settings: settings{flags: new(pflag.FlagSet)}}
+		f.opts.Log = slog.New(slog.NewTextHandler(&log, nil))
+		debug.SetMemoryLimit(limit)
+		if f.limitMemory(true); strings.Contains(log.String(), "lower --memory-limit") != warns {
+			t.Errorf("a limit of %d bytes: the log has %q", limit, &log)
+		}
+	}
+}
+
 var runtimeMemory = regexp.MustCompile(`(?m)^(go_memstats_sys_bytes|go_memstats_heap_released_bytes) (\S+)$`)
 
 // watchMemory polls how much memory the runtime of a server has from the system. This does not

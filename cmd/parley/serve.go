@@ -243,6 +243,10 @@ func (f *serveFlags) limitMemory(hasRuntimeLimit bool) {
 				"default", limit, "limit", f.opts.MemoryLimit)
 		}
 	}
+	if usable := server.UsableMemory(); int64(f.opts.MemoryLimit) > int64(usable) {
+		f.opts.Log.Warn("the machine or its container seems to have less memory than the limit: lower --memory-limit",
+			"memory", usable, "limit", f.opts.MemoryLimit)
+	}
 	if !hasRuntimeLimit && f.opts.MemoryLimit > 0 {
 		debug.SetMemoryLimit(int64(f.opts.MemoryLimit))
 	}

@@ -64,9 +64,12 @@ func historyMemory(limit, most int) int {
 // LeastMemoryLimit returns the smallest memory limit for outboxes of this size.
 func LeastMemoryLimit(outboxLimit int) int { return max(leastMemory, memoryPerOutbox*outboxLimit) }
 
-// DefaultMemoryLimit returns a third of the memory that this process may use: that of its
-// cgroup, or that of the machine if it is smaller.
-func DefaultMemoryLimit() int {
+// DefaultMemoryLimit returns a third of [UsableMemory].
+func DefaultMemoryLimit() int { return int(UsableMemory() / defaultShare) }
+
+// UsableMemory returns how many bytes this process may use: those of its cgroup, or those of the
+// machine if it is smaller.
+func UsableMemory() uint64 {
 	limit := uint64(defaultShare * unknownMemory)
 	if machine, err := memlimit.FromSystem(); err == nil {
 		limit = machine
@@ -74,7 +77,7 @@ func DefaultMemoryLimit() int {
 	if group, err := memlimit.FromCgroup(); err == nil {
 		limit = min(limit, group)
 	}
-	return int(limit / defaultShare)
+	return limit
 }
 
 // relieve reduces the memory of sessions below the limit. The loop calls it.
