@@ -108,7 +108,7 @@ func (f *checkFlags) programs(w world, command []string, listen, standard string
 // ready checks that the program exists and that its address is free.
 func (f *checkFlags) ready(ctx context.Context, w world, command []string) error {
 	if len(command) > 0 {
-		if err := exists(command); err != nil {
+		if err := w.exists(command); err != nil {
 			return err
 		}
 	}

@@ -95,13 +95,13 @@ func (f *checkFlags) server(ctx context.Context, w world, addresses []string, po
 		return nil
 	}
 	f.opts.Server = &drive.Server{Command: w.wrapped(command), Address: f.opts.Address}
-	return exists(command)
+	return w.exists(command)
 }
 
 // exists checks that a program can be started.
-func exists(command []string) error {
+func (w world) exists(command []string) error {
 	_, err := exec.LookPath(command[0])
-	if err == nil {
+	if err == nil || w.wrap != nil && strings.HasPrefix(command[0], "/tmp/") { // a sandbox has its own
 		return nil
 	}
 	if _, here := os.Stat(command[0]); here == nil && filepath.Base(command[0]) == command[0] {

@@ -206,6 +206,16 @@ func TestClientsReachAnyLocalAddress(t *testing.T) {
 	}
 }
 
+// A build may put its program into /tmp, and Java takes the home folder from the list of users.
+func TestUsualPlacesInTheSandbox(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/alice", "sum-client", "/tmp/built-client", "run.sh",
+		"#!/bin/sh\n"+`test "$(getent passwd $(id -u) | cut -d: -f6)" = "$HOME" && exit 42`)
+	if got := gradesOf(t, class, "--build", "install run.sh /tmp/built-client")["alice"]; !strings.Contains(got["remarks"], "exit status 42") {
+		t.Error(got)
+	}
+}
+
 // Hostile submissions neither disturb others nor see them, and are named as what they are.
 func TestHostileSubmissions(t *testing.T) {
 	class, limits := t.TempDir(), filepath.Join(t.TempDir(), "course.toml")

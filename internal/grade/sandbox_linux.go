@@ -157,7 +157,7 @@ func bringUpLoopback() error {
 // places are the folders on the disk, and what the program sees them as.
 var places = map[string]string{"home": insideHome, "tmp": "/tmp", "shm": "/dev/shm"}
 
-// furnish creates the folders that the program may write.
+// furnish creates the folders that the program may write, and its list of users.
 func (b *box) furnish(disk string) error {
 	for name := range places {
 		if err := os.Mkdir(filepath.Join(disk, name), 0o755); err != nil {
@@ -172,7 +172,8 @@ func (b *box) furnish(disk string) error {
 			return err
 		}
 	}
-	return nil
+	user := fmt.Appendf(nil, "student:x:%d:%[1]d::%s:/bin/sh\n", b.user, insideHome) // Java ignores HOME
+	return os.WriteFile(filepath.Join(disk, "passwd"), user, 0o644)
 }
 
 // giveAway makes the program the owner of a folder and all its files. A folder comes after its
@@ -233,6 +234,7 @@ func (b *box) wrap(command []string) []string {
 		}
 	}
 	words = append(words, "--dir", "/home", "--proc", "/proc", "--dev", "/dev")
+	words = append(words, "--ro-bind", filepath.Join(filepath.Dir(b.home), "passwd"), "/etc/passwd")
 	for name, place := range places {
 		words = append(words, "--bind", filepath.Join(filepath.Dir(b.home), name), place)
 	}
