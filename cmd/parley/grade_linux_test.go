@@ -270,7 +270,7 @@ func TestGradeSeparateUser(t *testing.T) {
 	}
 	class, results := t.TempDir(), t.TempDir()
 	submission(t, class+"/eve", "sum-server", "true", "secret", "")
-	build := fmt.Sprintf("touch own && ! touch ../../report.json && ! cat %s/eve/secret && ! kill -0 $PPID", class)
+	build := fmt.Sprintf("touch own && test $(stat -c %%a .) = 700 && ! touch ../../report.json && ! cat %s/eve/secret && ! kill -0 $PPID", class)
 	remarks := func() string {
 		return gradesOf(t, class, "--separate-user", "--results", results, "--build", build+"; exit 4$?")["eve"]["remarks"]
 	}

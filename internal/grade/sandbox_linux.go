@@ -173,7 +173,9 @@ func (b *box) furnish(disk string) error {
 		}
 	}
 	user := fmt.Appendf(nil, "student:x:%d:%[1]d::%s:/bin/sh\n", b.user, insideHome) // Java ignores HOME
-	return os.WriteFile(filepath.Join(disk, "passwd"), user, 0o644)
+	return errors.Join(os.WriteFile(filepath.Join(disk, "passwd"), user, 0o644),
+		// All copies of a program have the same process ID. If Java could make this folder, it would warn of that.
+		os.WriteFile(filepath.Join(disk, "tmp", "hsperfdata_student"), nil, 0o644))
 }
 
 // giveAway makes the program the owner of a folder and all its files. A folder comes after its

@@ -35,7 +35,7 @@ func (b *box) separate(ctx context.Context) error {
 	if text, err := b.asUser(ctx, "test", "-x", b.home); err != nil {
 		return fmt.Errorf("other users cannot work in %s: %s", b.home, cmp.Or(text, err.Error()))
 	}
-	return nil
+	return os.Chmod(b.home, 0o700) // after an interrupt it stays, and other submissions could copy from it
 }
 
 // claimUser chooses an ID that no account, process or other judge has.
