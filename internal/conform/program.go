@@ -247,7 +247,7 @@ func (t *ServerT) report(result *Result) {
 	}
 	ending := ""
 	result.Printed, ending = t.run.host.failed(t.start)
-	if ending != "" && t.run.alone && !t.used && result.Cause == "" {
+	if ending != "" && t.run.alone && !t.used && (result.Cause == "" || result.Cause == noMoreClients) {
 		result.Cause = wholeProgram(ending)
 	}
 }

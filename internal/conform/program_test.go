@@ -415,7 +415,7 @@ func TestFreshServerStopsAnswering(t *testing.T) {
 	})
 	c.Phase = conform.Last
 	r := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program, Timeout: time.Second}, c).Results[0]
-	if r.Status != conform.Failed || r.Printed != "hello" {
-		t.Errorf("%s: %s; it has printed %q", r.Status, r.Message, r.Printed)
+	if r.Status != conform.Failed || r.Printed != "hello" || !strings.Contains(r.Cause, "no more clients") {
+		t.Errorf("%s because %q; it has printed %q", r.Status, r.Cause, r.Printed)
 	}
 }

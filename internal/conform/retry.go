@@ -79,7 +79,7 @@ func (r *run) repeat(first *Result) Result {
 	if first.Check.Vital && r.opts.Server == nil && alone.isUnexplained() && !r.isOver() {
 		alone = r.attempt(first.Check, first.Check.ID+" alone again")
 	}
-	if alone.Status == Failed {
+	if alone.Status == Failed && alone.Cause != noMoreClients { // that one would leave no time for checks with few clients
 		r.repeats -= alone.Took
 	}
 	switch {

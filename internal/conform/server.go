@@ -121,6 +121,8 @@ func (t *ServerT) open(who string) net.Conn {
 // answered this check's earlier clients, so that fails it.
 func (t *ServerT) Connect(who string) *Peer { return t.connectWithin(t.opts.Timeout, who) }
 
+const noMoreClients = "it serves no more clients: look for a limit, an exception in the accept loop, or a deadlock"
+
 func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 	p := t.Dial(who)
 	if t.fence == nil {
@@ -129,7 +131,8 @@ func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 	p.Send(t.fence.Command)
 	line, err := p.nextExcept(d, t.isMessage)
 	if err != nil && t.served && t.opts.Server != nil && t.run.alone && !t.used {
-		p.missing(Want{Says: "the answer to " + Quote(t.fence.Command) + ", as for the clients before"}, err)
+		want := Want{Says: "the answer to " + Quote(t.fence.Command) + ", as for the clients before"}
+		p.missing(want.IfMissing(func(string) string { return noMoreClients }), err)
 	}
 	if err != nil || !t.fence.Is(line) {
 		t.Skip("it requires an answer to %s, which did not come", Quote(t.fence.Command))
