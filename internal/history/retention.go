@@ -40,10 +40,14 @@ func ParseRetention(text string) (Retention, error) {
 // pruneEvery is how often a server removes old messages.
 const pruneEvery = time.Minute
 
+// maxBehind is how far the clock may be behind before young messages seem to be from the future. It
+// covers a wrong time zone.
+const maxBehind = 24 * time.Hour
+
 // tooMany and tooOld find the newest ID that is not to be kept. ?1 is how many are kept; or
-// what is old, and ?2 what is as far ahead.
+// what is old, and ?2 what is in the future.
 //
-// Messages whose time is beyond that were sent when a clock was wrong. Nobody knows their age, but
+// Messages whose time is in the future were sent when a clock was wrong. Nobody knows their age, but
 // they are older than those behind them, and go together with the first of these. A clock may also
 // have been behind, as in a computer without a battery: a message goes only if those before it go.
 const (
@@ -75,7 +79,7 @@ func (l *Log) expired() (upTo sql.Null[int64], err error) {
 	which, args := tooMany, []any{l.opts.Retention.Lines}
 	if l.opts.Retention.For > 0 {
 		now := l.now()
-		which, args = tooOld, []any{now.Add(-l.opts.Retention.For).UnixMilli(), now.Add(l.opts.Retention.For).UnixMilli()}
+		which, args = tooOld, []any{now.Add(-l.opts.Retention.For).UnixMilli(), now.Add(min(l.opts.Retention.For, maxBehind)).UnixMilli()}
 	}
 	if err = l.file.askDisk(l.life); err == nil {
 		err = l.file.read.QueryRowContext(l.life, "SELECT ("+which+")", args...).Scan(&upTo)
