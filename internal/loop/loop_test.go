@@ -118,7 +118,7 @@ func (h *house) serve(c *loop.Conn) loop.Peer {
 }
 
 func (m *member) Deliver(b *hub.Block) {
-	if m.Session.Deliver(m.h.loop.Now, b); b.Private() {
+	if m.Session.Deliver(m.h.loop.Now(), b); b.Private() {
 		m.conn.Urge()
 	} else {
 		m.conn.Touch()

@@ -109,7 +109,7 @@ func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
 
 // Deliver queues a block of messages.
 func (m *Member) Deliver(b *hub.Block) {
-	if m.Session.Deliver(m.out.Now, b); b.Private() {
+	if m.Session.Deliver(m.out.Now(), b); b.Private() {
 		m.conn.Urge()
 	} else {
 		m.conn.Touch()

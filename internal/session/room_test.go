@@ -58,7 +58,7 @@ func (r *room) join() *peer {
 	return p
 }
 
-func (p *peer) Deliver(b *hub.Block) { p.Session.Deliver(func() time.Time { return p.r.now }, b) }
+func (p *peer) Deliver(b *hub.Block) { p.Session.Deliver(p.r.now, b) }
 func (p *peer) NameLost()            { p.Expel(p.r.now, session.NameLost, "") }
 
 // Replied passes a reply and then acts as the driver does.

@@ -78,10 +78,7 @@ func (s *Session) InSync() bool { return s.inSync }
 
 // Deliver queues a block, or stores it in the inbox. Blocks arrive in the order of
 // P-81.
-//
-// It reads the clock only if the peer is too slow. Passing the time to each recipient was measurable
-// in a fan-out from 500 senders.
-func (s *Session) Deliver(now func() time.Time, b *hub.Block) {
+func (s *Session) Deliver(now time.Time, b *hub.Block) {
 	switch {
 	case s.state >= Draining || s.broken:
 	case s.inSync:
@@ -112,13 +109,13 @@ func (s *Session) trimInbox(size int) (dropped int) {
 
 // queue adds a block to the outbox, or ends the session if the peer reads too slowly
 // (P-71b).
-func (s *Session) queue(now func() time.Time, b *hub.Block) {
+func (s *Session) queue(now time.Time, b *hub.Block) {
 	wire := b.Wire()
 	if s.stamped {
 		wire = b.Stamped()
 	}
 	if s.out.places == 0 && s.out.unread()+len(wire) > s.limits.OutboxLimit {
-		s.Disconnect(now())
+		s.Disconnect(now)
 		return
 	}
 	s.delivered += len(wire)
