@@ -62,8 +62,8 @@ const (
 	DefaultWorkers   = 16
 )
 
-// Gap is the time between two segments of a split line. It is long enough that a program
-// that takes one read for one line sees the first part alone.
+// Gap is the least time between two segments of a split line. On a quiet machine, a program
+// that takes one read for one line then sees the first part alone.
 const Gap = 25 * time.Millisecond
 
 // Silence is how long a check listens for something that must not come, after the reply

@@ -63,14 +63,28 @@ func (p *Peer) Send(lines ...string) {
 // SendTogether sends lines in one segment.
 func (p *Peer) SendTogether(lines ...string) { p.write(strings.Join(lines, "\n") + "\n") }
 
-// SendParts sends exactly these bytes: each part in its own segment, with [Gap] between
-// them.
+// SendParts sends exactly these bytes: each part in its own segment, with
+// [Peer.LetRead] between them.
 func (p *Peer) SendParts(parts ...string) {
 	for i, part := range parts {
 		if i > 0 {
-			p.t.Let(Gap) // a busy server needs longer to read a part alone
+			p.LetRead()
 		}
 		p.write(part)
+	}
+}
+
+// maxExtraGaps limits how long one check waits for reads in all, because a correct program may leave
+// a part unread. With the first gap that is 0.75 s, between two sleeps that programs often have.
+const maxExtraGaps = 29
+
+// LetRead waits for [Gap], so that the other side does not get the next bytes in one read with the last.
+// A busy program may need longer, so it waits on while the kernel says that bytes are unread.
+func (p *Peer) LetRead() {
+	p.t.Let(Gap)
+	for p.t.extraGaps < maxExtraGaps && p.PeerHasUnread() {
+		p.t.extraGaps++
+		p.t.Let(Gap)
 	}
 }
 

@@ -31,11 +31,12 @@ type T struct {
 	habits  []Overlooked
 	learned func(check string) string
 
-	peers    []*Peer
-	slowEnds int // see [Peer.Leave]
-	remarks  []string
-	habit    *Habit // what other checks overlook if this one fails
-	lesson   string // see [T.Learn]
+	peers     []*Peer
+	slowEnds  int // see [Peer.Leave]
+	extraGaps int // see [Peer.LetRead]
+	remarks   []string
+	habit     *Habit // what other checks overlook if this one fails
+	lesson    string // see [T.Learn]
 }
 
 // Step returns the step that the program has reached, or [ExtraStep] if it is finished.

@@ -206,13 +206,17 @@ func crlf(t *conform.ServerT, ends ...string) {
 	if len(ends) > 1 {
 		lines = 9 // see minSplits; one more could be spam
 	}
+	peers[0].PassOver(isMessage)
+	var fence conform.Want // Quiet would take the error for an extra line as the answer of a server without help
+	if t.Step() >= answersFrom {
+		fence = asBefore(usual(t, peers[0], t.Fence().Command))
+	}
 	for i := range t.UpTo(lines, "lines") {
-		endsInCR(t, peers[0], peers[1], t.Text(fmt.Sprintf("with a CR at the end %d", i+1)), ends)
+		endsInCR(t, peers[0], peers[1], t.Text(fmt.Sprintf("with a CR at the end %d", i+1)), ends, fence)
 	}
 }
 
-func endsInCR(t *conform.ServerT, alice, bob *conform.Peer, text string, ends []string) {
-	alice.PassOver(isMessage)
+func endsInCR(t *conform.ServerT, alice, bob *conform.Peer, text string, ends []string, fence conform.Want) {
 	alice.SendParts(append([]string{"msg " + text + ends[0]}, ends[1:]...)...)
 	bob.Expect(publicMessage(text).Because(func(got string) string {
 		if strings.HasSuffix(got, "\r") || strings.HasSuffix(got, "?") {
@@ -225,21 +229,27 @@ func endsInCR(t *conform.ServerT, alice, bob *conform.Peer, text string, ends []
 		return
 	}
 	answer(t, alice)
-	t.Pause(conform.Gap) // so that the next command is not in one segment with the LF
-	alice.QuietBecause(func(got string) string {
+	alice.LetRead() // so that the next command is not in one read with the LF
+	alice.Send(t.Fence().Command)
+	alice.Expect(fence.Because(func(got string) string {
 		if isError(got) {
 			return "it takes the CR, or the LF after it, for a separate line"
 		}
 		return ""
-	})
+	}))
+}
+
+// asBefore wants the answer that a command got earlier.
+func asBefore(earlier string) conform.Want {
+	want := conform.Exactly(earlier)
+	want.Is = func(got string) bool { return isAgain(got, earlier) }
+	return want
 }
 
 // sameAs expects the same answer to each of these lines as to the usual one.
 func sameAs(t *conform.ServerT, command string, lines ...string) {
 	p := t.Connect("carol")
-	earlier := usual(t, p, command)
-	want := conform.Exactly(earlier)
-	want.Is = func(got string) bool { return isAgain(got, earlier) }
+	want := asBefore(usual(t, p, command))
 	for _, line := range lines {
 		t.Note("%s means the same as %s.", conform.Quote(line+"\n"), conform.Quote(command+"\n"))
 		p.Send(line)

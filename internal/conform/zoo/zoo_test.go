@@ -173,6 +173,22 @@ func TestOverlookedGuests(t *testing.T) {
 	}
 }
 
+// The error for an LF that came alone must not count as the answer to the help that follows it.
+func TestLoneLF(t *testing.T) {
+	t.Parallel()
+	m, err := zoo.Find("one-read-one-line")
+	if err != nil {
+		t.Fatal(err)
+	}
+	failed := failures(run(t, m, conform.Options{Only: []string{"cut-crlf"}}))
+	if len(failed) != 1 {
+		t.Fatalf("%d checks failed", len(failed))
+	}
+	if !strings.HasSuffix(failed[0].Cause, "for a separate line") {
+		t.Error(describe(failed[0]))
+	}
+}
+
 // A client without sync still gets all checks that do not need it.
 func TestOverlookedSync(t *testing.T) {
 	t.Parallel()
