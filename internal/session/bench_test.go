@@ -126,3 +126,24 @@ func answersIn(got string) (n int) {
 	}
 	return n
 }
+
+// BenchmarkRound measures a round in which each of 100 members speaks before anything is written.
+// Nearly all of its deliveries only lengthen an entry.
+func BenchmarkRound(b *testing.B) {
+	r := benchRoom()
+	members := make([]*peer, 100)
+	for i := range members {
+		members[i] = r.join()
+	}
+	line, iov := []byte("msg hello there\n"), make([][]byte, 0, 64)
+	b.ReportAllocs()
+	for b.Loop() {
+		for _, m := range members {
+			m.Receive(r.now, line)
+		}
+		for _, m := range members {
+			m.drop(iov)
+			m.asked = m.asked[:0]
+		}
+	}
+}

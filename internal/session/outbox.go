@@ -74,53 +74,61 @@ func (p *promise) appendAnswer(dst []byte, stored bool) []byte {
 // owned returns an entry whose memory belongs to this outbox alone.
 func owned(lines []byte) entry { return entry{bytes: lines, own: int32(cap(lines))} }
 
+// push appends an answer, or its place.
 func (o *outbox) push(e entry, l *Limits) {
-	if e.public = e.kind == foreign && e.own == 0; e.kind == foreign && o.places > 0 {
-		e.kind, e.own = behind, int32(len(e.bytes))
-	}
-	if o.dropped || o.lengthen(e) {
+	if o.dropped {
 		return
 	}
-	o.heard = o.heard || e.public
-	before := o.queue.size()
-	o.queue.push(e)
-	o.held += o.queue.size() - before + int(e.own)
-	o.waiting += len(e.bytes)
+	o.add(e)
 	if e.place != nil {
 		o.places++
 		o.waiting += e.place.size()
 	}
-	switch e.kind {
-	case foreign:
-		o.foreign += len(e.bytes)
-	case shared:
+	if e.kind == shared {
 		l.Memory.share(e.bytes)
-	case behind:
-		o.behind += len(e.bytes)
-	case answer, lent:
 	}
 }
 
-// lengthen appends a message to the newest entry if it follows that in memory. A round
-// with many senders then becomes one entry.
-func (o *outbox) lengthen(e entry) bool {
-	if e.kind != foreign && e.kind != behind || o.queue.len() == 0 {
-		return false
+// deliver appends messages that hold own bytes of memory for this peer alone: 0 if they are public.
+// It is the inner loop of the fan-out, and makes an entry only if it must (see BenchmarkRound).
+func (o *outbox) deliver(lines []byte, own int) {
+	if o.dropped {
+		return
 	}
-	last := o.queue.newest()
-	n := len(last.bytes)
-	if last.kind != e.kind || cap(last.bytes)-n < len(e.bytes) || &last.bytes[:n+1][n] != &e.bytes[0] {
-		return false
-	}
-	last.bytes = last.bytes[:n+len(e.bytes)]
-	o.waiting += len(e.bytes)
-	if e.kind == foreign {
-		o.foreign += len(e.bytes)
+	kind, public := foreign, own == 0
+	if o.places > 0 {
+		kind, own = behind, len(lines)
+		o.behind += len(lines)
 	} else {
-		o.behind += len(e.bytes)
-		last.own += e.own
-		o.held += int(e.own)
+		o.foreign += len(lines)
 	}
+	if o.queue.len() == 0 || !o.queue.newest().lengthen(lines, kind) {
+		o.heard = o.heard || public
+		o.add(entry{bytes: lines, own: int32(own), kind: kind, public: public})
+		return
+	}
+	o.waiting += len(lines)
+	if kind == behind {
+		o.queue.newest().own += int32(own)
+		o.held += own
+	}
+}
+
+func (o *outbox) add(e entry) {
+	before := o.queue.size()
+	o.queue.push(e)
+	o.held += o.queue.size() - before + int(e.own)
+	o.waiting += len(e.bytes)
+}
+
+// lengthen appends lines of the same kind if they follow the entry in memory. A round
+// with many senders then becomes one entry.
+func (e *entry) lengthen(lines []byte, kind entryKind) bool {
+	n := len(e.bytes)
+	if e.kind != kind || cap(e.bytes)-n < len(lines) || &e.bytes[:n+1][n] != &lines[0] {
+		return false
+	}
+	e.bytes = e.bytes[:n+len(lines)]
 	return true
 }
 

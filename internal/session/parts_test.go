@@ -243,7 +243,7 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 		message := new(hub.Spool).Store([]byte("msg bob a\n"))
 		o.push(before, nil)
 		held := o.held
-		o.push(entry{bytes: message, kind: foreign}, nil)
+		o.deliver(message, 0)
 		o.hearNoMore(false, nil)
 		if e := o.queue.newest(); &e.bytes[0] == &message[0] || int(e.own) != len(message) || o.held < held+len(message) {
 			t.Errorf("behind %s, the message holds %d bytes, of which %d count", name, cap(e.bytes), e.own)
@@ -256,10 +256,10 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 func TestRepeatedSyncIsLinear(t *testing.T) {
 	var o outbox
 	line := []byte("line\n")
-	o.push(entry{bytes: line, kind: foreign}, nil)
+	o.deliver(line, 0)
 	end := time.Now().Add(30 * time.Second)
 	for i := range 500_000 {
-		o.push(entry{bytes: line, kind: foreign, own: 1}, nil) // a private message to itself
+		o.deliver(line, 1) // a private message to itself
 		if o.hearNoMore(false, nil); time.Now().After(end) {
 			t.Fatalf("only %d times in 30 s", i)
 		}
@@ -273,7 +273,7 @@ func TestNoCopiesFarAboveTheLimit(t *testing.T) {
 	var o outbox
 	m, message := NewMemory(100, func() {}), new(hub.Spool).Store([]byte("msg bob a\n"))
 	m.add(300)
-	o.push(entry{bytes: message, kind: foreign}, nil)
+	o.deliver(message, 0)
 	o.hearNoMore(false, m)
 	if e := o.queue.newest(); &e.bytes[0] != &message[0] || int(e.own) < cap(message) {
 		t.Errorf("the message is copied, or only %d bytes of its array count", e.own)

@@ -119,11 +119,11 @@ func (s *Session) queue(now time.Time, b *hub.Block) {
 		return
 	}
 	s.delivered += len(wire)
-	e := entry{bytes: wire, kind: foreign}
+	own := 0
 	if b.Private() {
-		e.own = int32(cap(wire))
+		own = cap(wire)
 	}
-	s.out.push(e, s.limits)
+	s.out.deliver(wire, own)
 	if s.lags() {
 		s.opts.Congestion.suspect()
 	}
