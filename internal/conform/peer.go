@@ -75,7 +75,7 @@ func (p *Peer) SendParts(parts ...string) {
 }
 
 // maxExtraGaps limits how long one check waits for reads in all, because a correct program may leave
-// a part unread. With the first gap that is 0.75 s, between two sleeps that programs often have.
+// a part unread. With the first gap that is 0.75 s on the checker's clock: programs often sleep 0.5 s or 1 s.
 const maxExtraGaps = 29
 
 // LetRead waits for [Gap], so that the other side does not get the next bytes in one read with the last.

@@ -204,7 +204,7 @@ func crlf(t *conform.ServerT, ends ...string) {
 	peers := room(t, "alice", "bob")
 	lines := 3
 	if len(ends) > 1 {
-		lines = 9 // see minSplits; one more could be spam
+		lines = 8 // see minSplits; one more could be spam
 	}
 	peers[0].PassOver(isMessage)
 	var fence conform.Want // Quiet would take the error for an extra line as the answer of a server without help

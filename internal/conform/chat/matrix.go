@@ -48,7 +48,7 @@ const minSplits = 12
 // of reading lines. The line contains the connection's name, which has the same length for
 // all.
 func split(t *conform.ServerT, connect func(who string) *conform.Peer, places func(line string) []int, lineOf func(name string) string, judge func(*lane)) {
-	t.Note("Each connection splits its line at another place, with %v between the parts.", conform.Gap)
+	t.Note("Each connection splits its line at another place, with at least %v between the parts.", conform.Gap)
 	whoAt := func(i int) string { return fmt.Sprintf("cut%02d", i+1) }
 	all := places(lineOf(t.Name(whoAt(0))))
 	for i := range t.UpTo(max(len(all), minSplits), "splits") {
