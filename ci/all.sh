@@ -13,7 +13,8 @@ export GOFLAGS
 
 # Tests often wait, and they need a processor at once when the wait is over. The other steps only
 # compute. So these run next to the tests at a low priority, and their output follows at the end.
-background="format lint words vet cross packages bench fuzz sim"
+short="format lint words vet cross bench fuzz"
+background="$short packages sim"
 steps="debian mod page race plain lab e2e $background"
 
 for name in ${SKIP-}; do
@@ -64,10 +65,16 @@ run() {
 	done
 }
 
+# At a low priority, packages takes as long as the tests. Steps behind it would leave a processor idle at the end.
+compute() {
+	run packages &>build/packages.log &
+	(run $short) && wait $! && cat build/packages.log && run sim
+}
+
 run debian mod # they download what the others need
 # GOGC trades memory for time in the compiler and the linters.
 set -m # the job gets a process group, so that its programs share its priority and its end
-GOGC=300 run $background &>build/background.log &
+GOGC=300 compute &>build/background.log &
 job=$!
 set +m
 trap 'kill -- -$job 2>/dev/null' EXIT
