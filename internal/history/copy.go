@@ -62,15 +62,29 @@ func keepSyncing(f *os.File) (stop func() error) {
 // waits for that disk as often as a backup does. Otherwise a server's commits would wait behind all of it.
 func Paced(name string, out io.Writer) io.Writer {
 	f, _ := out.(*os.File)
-	to, noFile := f.Stat()
-	from, missing := os.Stat(name)
-	if noFile != nil || missing != nil || !to.Mode().IsRegular() || !shareDisk(from, to) {
+	if !isOnDiskOf(name, f) {
 		return out
 	}
-	return &paced{file: f}
+	return &paced{history: name, file: f}
+}
+
+func isOnDiskOf(name string, f *os.File) bool {
+	to, noFile := f.Stat()
+	from, missing := os.Stat(name)
+	return noFile == nil && missing == nil && to.Mode().IsRegular() && shareDisk(from, to)
+}
+
+// leaveRoom ends a copy of the history file name before it takes the last room from a running server.
+func leaveRoom(name string, to *os.File) error {
+	const spare = 8 << 20 // twice the room at which XFS has refused a commit (decision 60)
+	if hasRoom(to, spare) || !hasLog(name) || !isOnDiskOf(name, to) {
+		return nil
+	}
+	return fmt.Errorf("%w: the server needs its last %d MiB; free some room, or write to another disk", errNoRoom, spare>>20)
 }
 
 type paced struct {
+	history  string
 	file     *os.File
 	unsynced int // bytes
 }
@@ -79,7 +93,7 @@ func (p *paced) Write(b []byte) (int, error) {
 	const pageSize = 4096
 	n, err := p.file.Write(b)
 	if p.unsynced += n; err == nil && p.unsynced >= copyPages*pageSize {
-		p.unsynced, err = 0, syncData(p.file)
+		p.unsynced, err = 0, cmp.Or(syncData(p.file), leaveRoom(p.history, p.file))
 	}
 	return n, err
 }
@@ -103,7 +117,9 @@ func (f *file) copyGently(ctx context.Context, to *os.File) error {
 		}
 		for more := true; more && err == nil; {
 			more, err = pages.Step(copyPages)
-			err = cmp.Or(err, ctx.Err(), syncData(to))
+			if err = cmp.Or(err, ctx.Err(), syncData(to)); more && err == nil {
+				err = leaveRoom(f.name, to)
+			}
 		}
 		return cmp.Or(err, pages.Finish())
 	})

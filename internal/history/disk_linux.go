@@ -29,3 +29,9 @@ func allocate(f *os.File, offset, n int64) error {
 		}
 	}
 }
+
+// hasRoom reports whether n bytes are free on the disk of a file, or whether that is unknown.
+func hasRoom(f *os.File, n uint64) bool {
+	var disk syscall.Statfs_t
+	return syscall.Fstatfs(int(f.Fd()), &disk) != nil || disk.Blocks == 0 || disk.Bavail*uint64(disk.Frsize) >= n
+}

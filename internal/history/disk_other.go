@@ -9,3 +9,6 @@ func syncData(f *os.File) error { return f.Sync() }
 
 // allocate reserves room only on Linux.
 func allocate(*os.File, int64, int64) error { return nil }
+
+// hasRoom knows the free room only on Linux.
+func hasRoom(*os.File, uint64) bool { return true }

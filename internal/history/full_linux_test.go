@@ -113,3 +113,34 @@ func TestRetentionOnAFullDisk(t *testing.T) {
 		}
 	})
 }
+
+// A copy that fills the disk would make the server lose messages.
+func TestCopiesLeaveRoom(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		resize := func(size string) {
+			must(t, syscall.Mount("", filepath.Dir(file), "", syscall.MS_REMOUNT, "size="+size))
+		}
+		resize("40m")
+		m := open(t, history.Options{File: file})
+		for range 100 {
+			m.say(strings.Repeat("x", 10000)).Stored()
+		}
+		_, err := history.Backup(t.Context(), file, file+".first")
+		must(t, err)
+		out, err := os.Create(file + ".export")
+		must(t, err)
+		defer out.Close()
+		for export := history.Paced(file, out); err == nil; {
+			_, err = export.Write(make([]byte, 1000))
+		}
+		_, refused := history.Backup(t.Context(), file, file+".second")
+		for _, err := range []error{err, refused} {
+			if !strings.Contains(fmt.Sprint(err), "the server needs") {
+				t.Error(err)
+			}
+		}
+		if !m.say(strings.Repeat("y", 10000)).Stored() {
+			t.Error("after the copies:", m.h.Disk().Err)
+		}
+	})
+}
