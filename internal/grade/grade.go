@@ -408,7 +408,7 @@ func environment(job *Job) []string {
 		}
 		env = append(env, "PATH="+strings.Join(folders, string(filepath.ListSeparator)))
 	}
-	for _, name := range []string{"TZ", "JAVA_HOME"} {
+	for _, name := range []string{"TZ", "JAVA_HOME", "DOTNET_ROOT"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)
 		}

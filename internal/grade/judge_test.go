@@ -121,6 +121,16 @@ func TestSameLocaleForEveryTeacher(t *testing.T) {
 	}
 }
 
+// A built C# program finds its runtime through this variable.
+func TestRuntimeIsFound(t *testing.T) {
+	t.Setenv("DOTNET_ROOT", "/opt/dotnet")
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs+`build = 'test "$DOTNET_ROOT" = /opt/dotnet'`, "report.json", report(conform.Passed, ""))
+	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+		t.Errorf("%+v, %v", class, err)
+	}
+}
+
 // Without a sandbox, a process that one build has left could hold the port of all later students.
 func TestBuildLeavesNoProcess(t *testing.T) {
 	if runtime.GOOS == "windows" {
