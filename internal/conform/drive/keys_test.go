@@ -26,6 +26,9 @@ func TestKeysThatAreWrong(t *testing.T) {
 		"connect = [\"1\"]\nquit = [\"9\\n\"]": "quit: a line must not contain a line end",
 		"connect = [\"1\"]\nprivate = [\"5\", \"{to}\", \"{txt}\"]": "private: unknown placeholder {txt}; use {to} and {text}",
 
+		`connect = ["{noenter}"]`:   "must end a line that has a key",
+		`connect = ["1{noenter}2"]`: "must end a line that has a key",
+
 		"connect = [\"1\"]\nquestions = [\"Again?\"]":  `questions: ["Again?"] is not a question with its reply`,
 		"connect = [\"1\"]\nquestions = [\"\", \"n\"]": "is not a question with its reply",
 	} {

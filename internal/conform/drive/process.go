@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -90,13 +91,24 @@ func environment() []string {
 	return env
 }
 
+// .NET and Mono ask even a terminal without features where its cursor is, and wait for the answer.
+const (
+	cursorQuery  = "\x1b[6n"
+	cursorAnswer = "\x1b[1;1R"
+)
+
 // show forwards the program's output until no process has the console open, or our side
 // is closed.
 func (p *process) show(shown func(string)) {
 	defer close(p.read)
 	buf := make([]byte, 32<<10)
+	answers, recent := p.console.terminal, ""
 	for {
 		n, err := p.console.screen.Read(buf)
+		recent = recent[max(0, len(recent)-len(cursorQuery)+1):] + string(buf[:n]) // a query may be split
+		if answers && strings.Contains(recent, cursorQuery) {
+			answers = p.Type(cursorAnswer) == nil
+		}
 		if n > 0 {
 			shown(string(buf[:n]))
 		}
