@@ -73,12 +73,12 @@ func (t *ClientT) awaitMenu() {
 	t.Await(reaction, t.rig.Reacted)
 	t.awaitRead()
 	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
-		asks := func() bool { return isUnfinished(t.Screen()) }
+		asks := func() bool { return isUnfinished(t.Screen()[t.typedAt:]) }
 		if t.awaitPrompt(pause, asks); !asks() {
 			t.run.promptless.Store(true)
 		}
 	}
-	prompt := t.firstMenu[strings.LastIndexByte(t.firstMenu, '\n')+1:]
+	prompt := t.prompt()
 	prompts := func() bool { // a thread that reads may print after the prompt
 		fresh := t.Screen()[t.typedAt:]
 		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt) ||
@@ -89,6 +89,16 @@ func (t *ClientT) awaitMenu() {
 	t.prefixed = t.prefixed || !prompts()
 	t.changed = t.changed || !prompts()
 	t.promptless = t.promptless || !prompts()
+}
+
+// prompt returns the unfinished line at the end of the first menu, or "". For a program with questions,
+// a whole line counts too: a choice that is typed too early would become a reply.
+func (t *ClientT) prompt() string {
+	menu := t.firstMenu
+	if asker, ok := t.rig.Program.(rig.Asker); ok && asker.Asks() {
+		menu = strings.TrimRight(menu, "\n")
+	}
+	return menu[strings.LastIndexByte(menu, '\n')+1:]
 }
 
 // awaitStart waits until the program shows something or connects by itself. In the second case, its
@@ -139,7 +149,10 @@ func (t *ClientT) awaitRead() {
 func (t *ClientT) reply() {
 	if asker, ok := t.rig.Program.(rig.Asker); ok {
 		if keys, asked := asker.Reply(t.Screen()[t.typedAt:]); asked {
-			t.enter(keys)
+			early := t.rig.Last == ""
+			if t.enter(keys); early {
+				t.rig.Last = "" // the first menu is still to come
+			}
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -159,24 +160,31 @@ func (r *Result) blameFilter() {
 	}
 }
 
-// invisible lists what a library may put before a line without the programmer's knowledge.
-var invisible = []struct{ mark, says, cause string }{
-	{"\ufeff", "the byte order mark", "it sends a byte order mark: in C#, use new UTF8Encoding(false) instead of Encoding.UTF8"},
-	{"\x00", "each NUL before a line", "it sends a NUL, as at the end of a C string: send only strlen() bytes"},
+// BOM is the byte order mark. C# may send it before the first line, or alone when it connects.
+const BOM = "\ufeff"
+
+// blameInvisible explains a failure by what a library has put before a line without the programmer's
+// knowledge, and lets other checks overlook that. The check that meets it first differs from step to step.
+func (r *Result) blameInvisible() {
+	without := func(mark string) func(string) string {
+		return func(line string) string { return strings.TrimLeft(line, mark) }
+	}
+	switch {
+	case r.Status != Failed || r.Kind == BrokeOff:
+	case r.quotes(BOM) && (r.Cause == "" || strings.Contains(r.Message, Quote(BOM))):
+		r.Cause = "it sends a byte order mark: in C#, use new UTF8Encoding(false) instead of Encoding.UTF8"
+		r.Habit = cmp.Or(r.Habit, &Habit{Says: "the byte order mark", Read: without(BOM)})
+	case r.quotes("\x00") && r.Cause == "" && r.Kind == WrongLine && r.Check.TestServer != nil && r.Habit == nil:
+		r.Cause = "it sends a NUL, as at the end of a C string: send only strlen() bytes"
+		r.Habit = &Habit{Says: "each NUL before a line", Read: without("\x00")}
+	}
 }
 
-// blameInvisible explains a wrong line of a server that begins with such a mark, and lets other checks
-// overlook it. The check that meets it first differs from step to step.
-func (r *Result) blameInvisible() {
-	if !r.isUnexplained() || r.Kind != WrongLine || r.Check.TestServer == nil || r.Habit != nil {
-		return
-	}
-	for _, i := range invisible {
-		isOurs := func(e record.Event) bool { return e.Kind == record.Sent && strings.Contains(e.Data, i.mark) }
-		if strings.Contains(r.Message, "got "+strings.TrimSuffix(Quote(i.mark), `"`)) && !slices.ContainsFunc(r.Events, isOurs) {
-			r.Cause, r.Habit = i.cause, &Habit{Says: i.says, Read: func(line string) string { return strings.TrimLeft(line, i.mark) }}
-		}
-	}
+// quotes reports whether the message has output that begins with a mark which the check has not sent.
+func (r *Result) quotes(mark string) bool {
+	start := strings.TrimSuffix(Quote(mark), `"`)
+	isOurs := func(e record.Event) bool { return e.Kind == record.Sent && strings.Contains(e.Data, mark) }
+	return (strings.Contains(r.Message, "got "+start) || strings.Contains(r.Message, "it sent "+start)) && !slices.ContainsFunc(r.Events, isOurs)
 }
 
 // specific matches the parts of a cause that differ between runs.

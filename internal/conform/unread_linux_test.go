@@ -48,7 +48,7 @@ func quoteFirstReadLate(conn net.Conn) {
 	}
 }
 
-// A program may leave a part unread, for example with MSG_PEEK. It gets the others all the same.
+// A program may leave a part unread, for example with MSG_PEEK. It still gets the others.
 func TestPartsNeedNoReader(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

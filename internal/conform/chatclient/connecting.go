@@ -112,6 +112,10 @@ func nobodyListens(t *conform.ClientT) {
 	if own(failed, t.Screen()[from:]) == "" {
 		t.Fail(conform.NotShown, "to show an error about the connection", "it showed the same without a server as with one")
 	}
+	// No failure: a program that connects by itself may have the error on its first screen too.
+	if own(failed, t.FirstMenu()+t.Screen()[from:]) == "" {
+		t.Remark("without a server, it showed only what it had shown at its start; make sure that the user sees an error")
+	}
 }
 
 // promptOf returns the last word of a screen and the space after it. There a program asks

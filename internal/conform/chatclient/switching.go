@@ -51,6 +51,7 @@ func sync(t *conform.ClientT) {
 	if came && sends("sync").Is(line) {
 		return
 	}
+	failIfMarked(t, p)
 	if p.IsEnded() || t.ByHand() || p.Pending() != "" {
 		p.Expect(sends("sync").IfMissing(whyUnended(t, p))) // fails with the reason
 	}
@@ -91,6 +92,14 @@ func sync(t *conform.ClientT) {
 		}
 	}
 	t.Fail(conform.MissingLine, expected, "it connected and sent nothing for %v", t.Timeout())
+}
+
+// failIfMarked fails an asynchronous client that has sent only a byte order mark.
+func failIfMarked(t *conform.ClientT, p *conform.Peer) {
+	if p.Pending() == conform.BOM && !p.IsEnded() && !t.ByHand() && showsAtOnce(t, p, len(t.Screen()), t.Text("good morning")) {
+		t.Learn(inAsyncMode)
+		t.Fail(conform.WrongLine, "only commands", "it sent %s", conform.Quote(conform.BOM))
+	}
 }
 
 // whyUnended explains a part of sync. If only its LF is missing, and the next command has one, the

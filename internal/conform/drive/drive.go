@@ -140,4 +140,6 @@ func (p *program) Keys(action string, args ...string) (keys string, ok bool) {
 	return p.keys.typed(action, args, p.address)
 }
 
+func (p *program) Asks() bool { return len(p.keys[questions]) > 0 }
+
 func (p *program) Reply(shown string) (keys string, ok bool) { return p.keys.reply(shown) }

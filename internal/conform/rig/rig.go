@@ -46,6 +46,8 @@ type Witness interface {
 // Asker is a [Program] that may ask questions which belong to no action, such as "Try again?".
 type Asker interface {
 	Program
+	// Asks reports whether it has any such question.
+	Asks() bool
 	// Reply returns the keys for a question at the end of shown. ok is false if there is none.
 	Reply(shown string) (keys string, ok bool)
 }

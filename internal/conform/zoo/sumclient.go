@@ -103,6 +103,8 @@ func (a *asker) send(request string) error {
 		end = ""
 	case a.has("sumclient-sends-two-newlines"):
 		end = "\n\n"
+	case a.has("sumclient-writes-a-bom"):
+		request = "\ufeff" + request
 	case a.has("sumclient-adds-spaces"):
 		request = strings.Replace(request, "+", " + ", 1)
 	}
@@ -142,6 +144,7 @@ var sumClientFlaws = []flaw{
 	{"sumclient-forgets-the-newline", proto.P2, "sumclient-line-end", "sends requests without a newline"},
 	{"sumclient-sends-two-newlines", proto.P2, "sumclient-line-end", "sends two newlines after each request"},
 	{"sumclient-adds-spaces", proto.S1, "sumclient-asks", "sends 2 + 3 instead of 2+3"},
+	{"sumclient-writes-a-bom", proto.S1, "sumclient-asks", "sends a byte order mark before each request"},
 	{"sumclient-shows-nothing", proto.S1, "sumclient-shows-sum", "does not show the sum"},
 	{"sumclient-does-not-wait", proto.S1, "sumclient-waits", "does not wait for answers"},
 	{"sumclient-knows-no-error", proto.S2, "sumclient-error", "does not send bla+bla"},

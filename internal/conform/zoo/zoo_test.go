@@ -76,7 +76,8 @@ var overlooked = []string{
 	"writes-cr-for-lf", "forgets-the-private-msgok", "space-before-text", "space-after-text", "command-in-text", "colon-after-the-sender",
 	"sum-greets", "sum-prompts", "sum-writes-crlf", "sum-writes-two-newlines", "sum-writes-point-zero", "sum-repeats-the-request",
 	"sum-writes-a-space", "sum-writes-a-bom", "sumclient-adds-spaces", "writes-a-nul", "name-and-colon", "client-appends-null",
-	"client-connects-once", "client-shouts-login", "client-logs-in-twice", "client-asks-for-messages", "client-sync-without-newline", "client-hides-senders",
+	"client-connects-once", "client-shouts-login", "client-logs-in-twice", "client-asks-for-messages", "client-hides-senders",
+	"client-sync-without-newline", "sumclient-writes-a-bom",
 }
 
 // uncounted has the mistakes of that kind that also leave out the number in msgok. Checks of the

@@ -1,0 +1,93 @@
+package chatclient_test
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"parley/internal/conform"
+	"parley/internal/conform/drive"
+)
+
+// console has the habits of C# programs that its first argument names.
+const console = `
+import socket, sys, threading, time
+habits = sys.argv[1].split()
+def ask(question):
+    return input(question + ("\n" if "lines" in habits else " "))
+def pause():
+    time.sleep(0.2)
+    input("Press any key\n")
+def listen():
+    for line in server.makefile():
+        print(line)
+def tell(command):
+    server.sendall(command.encode() + b"\n")
+    if "async" not in habits:
+        print(server.recv(100))
+if "welcomes" in habits:
+    pause()
+server = None
+while True:
+    print("Online" if server else "Offline")
+    choice = ask("Choice:")
+    if choice == "3":
+        tell("login " + ask("Name:"))
+    if choice != "1":
+        continue
+    try:
+        server = socket.create_connection(tuple(sys.argv[2:]))
+    except OSError:
+        continue
+    if "bom" in habits:
+        server.sendall("\ufeff".encode())
+    if "async" in habits:
+        threading.Thread(target=listen).start()
+    else:
+        tell("sync")
+    if "pauses" in habits:
+        pause()
+`
+
+func checkConsole(t *testing.T, habits, id string) *conform.Report {
+	t.Helper()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("NOT RUN: the client needs the program python3")
+	}
+	t.Parallel()
+	programs, err := drive.New(drive.Options{
+		Command: []string{"python3", "-c", console, habits, "{host}", "{port}"},
+		Keys:    drive.Keys{"connect": {"1"}, "login": {"3", "{name}"}, "questions": {"Press any key", ""}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run(t, conform.Options{Programs: programs, Only: []string{id}})
+}
+
+// A question that comes late must not get the next choice as its reply.
+func TestChoiceWaitsForAQuestion(t *testing.T) {
+	for _, habits := range []string{"pauses lines", "pauses welcomes"} {
+		t.Run(habits, func(t *testing.T) { wantPassed(t, checkConsole(t, habits, "client-login")) })
+	}
+}
+
+func TestByteOrderMarkFailsOneCheck(t *testing.T) {
+	for _, habits := range []string{"bom", "bom async"} {
+		t.Run(habits, func(t *testing.T) {
+			for _, r := range checkConsole(t, habits, "client-login").Results {
+				meets := r.Check.ID == "client-sync"
+				if meets != strings.Contains(r.Cause, "UTF8Encoding") || !meets && r.Status != conform.Passed {
+					t.Error(describe(r))
+				}
+			}
+		})
+	}
+}
+
+func TestStateIsHardlyAnError(t *testing.T) {
+	results := checkConsole(t, "", "client-nobody-listens").Results
+	if r := results[len(results)-1]; r.Status != conform.Remark {
+		t.Error(describe(r))
+	}
+}
