@@ -70,7 +70,7 @@ const (
 // query. Node's readline drops what is typed meanwhile.
 func (t *ClientT) awaitMenu() {
 	t.awaitStart()
-	t.Await(reaction, t.rig.Reacted)
+	t.Await(reaction, t.hasReacted)
 	t.awaitRead()
 	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
 		asks := func() bool { return isUnfinished(t.Screen()[t.typedAt:]) }
@@ -128,9 +128,14 @@ func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(te
 // A program that reopens its input for each question would lose anything typed earlier. It answers
 // no query, because that may be the command which the check wants to judge.
 func (t *ClientT) awaitQuestion() {
-	t.await(reaction, t.rig.Reacted)
+	t.await(reaction, t.hasReacted)
 	t.awaitRead()
 	t.awaitQuiet(pause)
+}
+
+// hasReacted does not count an echo of the last keys. .NET shows them itself, before the program gets them.
+func (t *ClientT) hasReacted() bool {
+	return t.rig.Reacted() && !strings.HasPrefix(t.typed, t.Screen()[t.typedAt:])
 }
 
 // awaitRead waits until a program that pauses has read the last line. A new Scanner in Java would
@@ -159,7 +164,7 @@ func (t *ClientT) reply() {
 
 func (t *ClientT) enter(keys string) {
 	t.acted(Quote(keys) + " was typed")
-	t.typedAt = len(t.Screen())
+	t.typed, t.typedAt = keys, len(t.Screen())
 	t.log.Add("program", record.Typed, keys)
 	err := t.rig.Type(keys)
 	t.stopIfInterrupted()

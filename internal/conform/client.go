@@ -23,6 +23,7 @@ type ClientT struct {
 
 	connected bool   // the program has connected since its last start
 	firstMenu string // its screen before the first key
+	typed     string // the last keys
 	typedAt   int    // the length of its screen at the last key
 	// deaf says that it has left a line unread for the whole timeout.
 	deaf bool

@@ -11,7 +11,7 @@ import (
 
 // console has the habits of C# programs that its first argument names.
 const console = `
-import socket, sys, threading, time
+import socket, sys, termios, threading, time
 habits = sys.argv[1].split()
 def ask(question):
     return input(question + ("\n" if "lines" in habits else " "))
@@ -31,6 +31,10 @@ server = None
 while True:
     print("Online" if server else "Offline")
     choice = ask("Choice:")
+    if "echoes" in habits:
+        print(choice)
+        time.sleep(0.1)
+        termios.tcflush(0, termios.TCIFLUSH)
     if choice == "3":
         tell("login " + ask("Name:"))
     if choice != "1":
@@ -71,6 +75,9 @@ func TestChoiceWaitsForAQuestion(t *testing.T) {
 		t.Run(habits, func(t *testing.T) { wantPassed(t, checkConsole(t, habits, "client-login")) })
 	}
 }
+
+// The program shows what was typed long before it asks, and drops what is typed in between.
+func TestEchoIsNoQuestion(t *testing.T) { wantPassed(t, checkConsole(t, "echoes", "client-login")) }
 
 func TestByteOrderMarkFailsOneCheck(t *testing.T) {
 	for _, habits := range []string{"bom", "bom async"} {
