@@ -61,3 +61,22 @@ func TestStopWaitsForAShortQuery(t *testing.T) {
 		}
 	})
 }
+
+// The reader may be the server's own backup to a disk that hangs. Nothing else tells of that
+// before the history's disk is full.
+func TestWarnsOfALogThatGrows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logged strings.Builder
+		file := newFile(t)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		defer holdSnapshot(t, file)()
+		edit(t, file, "CREATE TABLE ballast AS SELECT zeroblob(9000000)")
+		for _, want := range []int{0, 1, 1, 1} {
+			m.say("more").Stored()
+			<-time.After(20 * time.Second)
+			if synctest.Wait(); strings.Count(logged.String(), "backup") != want {
+				t.Fatalf("want %d warnings: %q", want, &logged)
+			}
+		}
+	})
+}

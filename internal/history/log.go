@@ -113,7 +113,7 @@ func Open(opts Options) (*Log, error) {
 	}
 	if err := l.open(); err != nil {
 		if hasCode(err, ioError) || hasCode(err, cannotOpen) {
-			err = fmt.Errorf("%w; make sure that the disk has room", err)
+			err = fmt.Errorf("%w; make sure that the disk has room, and that this user may write the -wal and -shm files", err)
 		}
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)
 	}

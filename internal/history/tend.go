@@ -62,6 +62,7 @@ func (l *Log) noteDamage(err error) {
 // reads all the time. When a reader goes, the next commit would copy all that has piled up.
 func (l *Log) tendLog() {
 	copyInCommits := func(pages int) { _, _ = l.file.write.Exec(fmt.Sprint("PRAGMA wal_autocheckpoint = ", pages)) }
+	var held time.Duration // since a large log could last shrink
 	l.tend(func(isLarge bool) {
 		if isLarge {
 			copyInCommits(0)
@@ -70,9 +71,13 @@ func (l *Log) tendLog() {
 		if isLarge {
 			defer l.turns.all()()
 			if _, err := l.file.shrinkLog(); err != nil {
+				if held += tendEvery; held == lockTime && errors.Is(err, errLogInUse) {
+					l.log.Warn("the -wal file grows, because a backup or another program still reads the history", "file", l.opts.File)
+				}
 				return
 			}
 		}
+		held = 0
 		copyInCommits(commitPages)
 	})
 }
