@@ -110,7 +110,7 @@ func (t *ClientT) awaitStart() {
 		}
 		t.failIfEnded("to show its menu", 0)
 	}
-	t.Fail(Timeout, "to show its menu", "it showed nothing within %v after its start", StartTime)
+	t.Fail(Timeout, "to show its menu", "%s", LateStart)
 }
 
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or

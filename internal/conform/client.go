@@ -39,6 +39,9 @@ type ClientT struct {
 // Interpreters and build tools are slow.
 const StartTime = 20 * time.Second
 
+// LateStart is the message for a program that has missed [StartTime].
+var LateStart = "it showed nothing within " + StartTime.String() + " after its start"
+
 // StartProgram starts the program with an empty screen. If the program is already
 // running, it is stopped first.
 func (t *ClientT) StartProgram() { t.start(t.opts.Programs.Listen) }

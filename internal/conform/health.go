@@ -92,10 +92,14 @@ func aliveBefore(suspects []string) string {
 func (r *run) checkProgram(suspects []string) {
 	start, ending := r.host.look()
 	why := ""
+	if ending == "" && !r.alone {
+		if why = r.isDeaf(r.opts.Timeout); why != "" {
+			r.host.mayEnd()
+			_, ending = r.host.look()
+		}
+	}
 	if ending != "" {
 		why = "the server program ended: " + ending
-	} else if !r.alone {
-		why = r.isDeaf(r.opts.Timeout)
 	}
 	if why == "" || r.ctx.Err() != nil {
 		return

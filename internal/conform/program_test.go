@@ -419,3 +419,25 @@ func TestFreshServerStopsAnswering(t *testing.T) {
 		t.Errorf("%s because %q; it has printed %q", r.Status, r.Cause, r.Printed)
 	}
 }
+
+// A runtime may need a moment to crash. If it ends while the checker asks it, that is no deadlock.
+func TestEndDuringTheProbe(t *testing.T) {
+	var crashes atomic.Bool
+	program := newFake(t, func(conn net.Conn) bool {
+		for late := crashes.Load(); !late; conn.Write([]byte("cmderr command not supported\n")) {
+			if _, err := conn.Read(make([]byte, 100)); err != nil {
+				return false
+			}
+		}
+		return true
+	})
+	opts := conform.Options{Address: program.address, Server: program, Once: true}
+	report := runWith(t.Context(), t, opts, check("crashes", func(t *conform.ServerT) {
+		t.Connect("alice")
+		crashes.Store(true)
+		t.Fail(conform.Timeout, "an answer", "nothing came")
+	}))
+	if !strings.Contains(report.Died, "the server program ended") {
+		t.Errorf("%q", report.Died)
+	}
+}

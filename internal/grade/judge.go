@@ -118,7 +118,8 @@ func (j *Job) startsLate() bool {
 	var g Grade
 	g.read(new(Part), filepath.Join(j.Work, reportFile))
 	return !isServer(j.Part) && slices.ContainsFunc(g.results, func(r checkResult) bool {
-		return r.Step == 1 && (r.Kind == conform.Timeout || r.Kind == conform.NotConnected) && r.Took >= float64(conform.StartTime.Milliseconds())
+		return r.Message == conform.LateStart ||
+			r.Step == 1 && (r.Kind == conform.Timeout || r.Kind == conform.NotConnected) && r.Took >= float64(conform.StartTime.Milliseconds())
 	})
 }
 

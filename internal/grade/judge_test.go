@@ -64,7 +64,14 @@ func TestClientCompilesAtItsStart(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("it needs a shell")
 	}
-	for took, want := range map[string]string{"20001": `[false true] {"late":true}`, "3001": "[false] {}"} {
+	const repeated, final = `[false true] {"late":true}`, "[false] {}"
+	for result, want := range map[string]string{
+		`"step": 1, "took_ms": 20001`: repeated,
+		`"step": 1, "took_ms": 3001`:  final,
+		`"step": 5, "took_ms": 20001`: final,
+
+		`"step": 5, "message": "it showed nothing within 20s after its start"`: repeated,
+	} {
 		t.Chdir(t.TempDir()) // the judge changes it
 		job := grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Client, Port: 1300}
 		job.Program.Run, job.Limits.Build = "echo compiling; sleep 0.2; touch built{port}", time.Hour
@@ -75,12 +82,12 @@ func TestClientCompilesAtItsStart(t *testing.T) {
 		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(text), rest), &outcome, func(_ context.Context, args []string, _ func([]string) []string) (string, error) {
 			_, missing := os.Stat("built1300")
 			built = append(built, missing == nil)
-			failure := `{"results": [{"step": 1, "status": "failed", "kind": "timeout", "took_ms": ` + took + `}]}`
+			failure := `{"results": [{"status": "failed", "kind": "timeout", ` + result + `}]}`
 			return "", os.WriteFile(args[slices.Index(args, "--json")+1], []byte(failure), 0o600)
 		})
 		end.Close()
 		if got := fmt.Sprint(built, &outcome); err != nil || got != want+"\n" {
-			t.Errorf("after %s ms: got %s, want %s; %v", took, got, want, err)
+			t.Errorf("%s: got %s, want %s; %v", result, got, want, err)
 		}
 	}
 }
