@@ -62,7 +62,8 @@ func keepSyncing(f *os.File) (stop func() error) {
 // waits for that disk as often as a backup does. Otherwise a server's commits would wait behind all of it.
 func Paced(name string, out io.Writer) io.Writer {
 	f, _ := out.(*os.File)
-	if !isOnDiskOf(name, f) {
+	name, err := realName(name)
+	if err != nil || !isOnDiskOf(name, f) {
 		return out
 	}
 	return &paced{history: name, file: f}
@@ -77,7 +78,7 @@ func isOnDiskOf(name string, f *os.File) bool {
 // leaveRoom ends a copy of the history file name before it takes the last room from a running server.
 func leaveRoom(name string, to *os.File) error {
 	const spare = 8 << 20 // twice the room at which XFS has refused a commit (decision 60)
-	if hasRoom(to, spare) || !hasLog(name) || !isOnDiskOf(name, to) {
+	if !isOnDiskOf(name, to) || !hasLog(name) || hasRoom(name, spare) {
 		return nil
 	}
 	return fmt.Errorf("%w: the server needs its last %d MiB; free some room, or write to another disk", errNoRoom, spare>>20)

@@ -30,8 +30,16 @@ func allocate(f *os.File, offset, n int64) error {
 	}
 }
 
-// hasRoom reports whether n bytes are free on the disk of a file, or whether that is unknown.
-func hasRoom(f *os.File, n uint64) bool {
+// hasRoom reports whether the owner of a file has n free bytes on its disk, or whether that is unknown.
+func hasRoom(name string, n uint64) bool {
+	var file syscall.Stat_t
 	var disk syscall.Statfs_t
-	return syscall.Fstatfs(int(f.Fd()), &disk) != nil || disk.Blocks == 0 || disk.Bavail*uint64(disk.Frsize) >= n
+	if syscall.Stat(name, &file) != nil || syscall.Statfs(name, &disk) != nil || disk.Blocks == 0 {
+		return true
+	}
+	free := disk.Bavail
+	if file.Uid == 0 { // root may use the reserve
+		free = disk.Bfree
+	}
+	return free*uint64(disk.Frsize) >= n
 }

@@ -11,4 +11,4 @@ func syncData(f *os.File) error { return f.Sync() }
 func allocate(*os.File, int64, int64) error { return nil }
 
 // hasRoom knows the free room only on Linux.
-func hasRoom(*os.File, uint64) bool { return true }
+func hasRoom(string, uint64) bool { return true }

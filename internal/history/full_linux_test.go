@@ -130,7 +130,8 @@ func TestCopiesLeaveRoom(t *testing.T) {
 		out, err := os.Create(file + ".export")
 		must(t, err)
 		defer out.Close()
-		for export := history.Paced(file, out); err == nil; {
+		must(t, os.Symlink(file, file+".link"))
+		for export := history.Paced(file+".link", out); err == nil; {
 			_, err = export.Write(make([]byte, 1000))
 		}
 		_, refused := history.Backup(t.Context(), file, file+".second")
