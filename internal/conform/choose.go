@@ -23,8 +23,11 @@ func (t *ClientT) Offers(action string, args ...string) bool {
 func (t *ClientT) Key(action string, args ...string) string {
 	keys, _ := t.rig.Keys(action, args...)
 	key, _, _ := strings.Cut(keys, "\n")
-	return key
+	return strings.TrimSuffix(key, rig.NoEnter)
 }
+
+// Typed returns the last keys. The screen may have an echo of them.
+func (t *ClientT) Typed() string { return t.typed }
 
 // Choose types what the menu requires for an action, line by line. If the menu does not
 // have the action, it skips the check.
@@ -163,6 +166,7 @@ func (t *ClientT) reply() {
 }
 
 func (t *ClientT) enter(keys string) {
+	keys = strings.TrimSuffix(keys, rig.NoEnter+"\n")
 	t.acted(Quote(keys) + " was typed")
 	t.typed, t.typedAt = keys, len(t.Screen())
 	t.log.Add("program", record.Typed, keys)

@@ -11,7 +11,7 @@ import (
 
 // console has the habits of C# programs that its first argument names.
 const console = `
-import socket, sys, termios, threading, time
+import os, socket, sys, termios, threading, time, tty
 habits = sys.argv[1].split()
 def ask(question):
     return input(question + ("\n" if "lines" in habits else " "))
@@ -27,10 +27,17 @@ def tell(command):
         print(server.recv(100))
 if "welcomes" in habits:
     pause()
+def key(question):
+    usual = termios.tcgetattr(0)
+    tty.setraw(0)
+    print(question, end=" ")
+    typed = os.read(0, 100).decode()
+    termios.tcsetattr(0, termios.TCSANOW, usual)
+    return typed
 server = None
 while True:
     print("Online" if server else "Offline")
-    choice = ask("Choice:")
+    choice = (key if "keys" in habits else ask)("Choice:")
     if "echoes" in habits:
         print(choice)
         time.sleep(0.1)
@@ -59,9 +66,19 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 		t.Skip("NOT RUN: the client needs the program python3")
 	}
 	t.Parallel()
+	text := `connect = ["1{noenter}"]
+		login = ["3{noenter}", "{name}"]
+		questions = ["Press any key", ""]`
+	if habits != "keys" {
+		text = strings.ReplaceAll(text, "{noenter}", "")
+	}
+	keys, err := drive.ParseKeys("keys.toml", text)
+	if err != nil {
+		t.Fatal(err)
+	}
 	programs, err := drive.New(drive.Options{
 		Command: []string{"python3", "-c", console, habits, "{host}", "{port}"},
-		Keys:    drive.Keys{"connect": {"1"}, "login": {"3", "{name}"}, "questions": {"Press any key", ""}},
+		Keys:    keys,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -78,6 +95,9 @@ func TestChoiceWaitsForAQuestion(t *testing.T) {
 
 // The program shows what was typed long before it asks, and drops what is typed in between.
 func TestEchoIsNoQuestion(t *testing.T) { wantPassed(t, checkConsole(t, "echoes", "client-login")) }
+
+// A key must come alone: without Enter, and without the next line.
+func TestSingleKeys(t *testing.T) { wantPassed(t, checkConsole(t, "keys", "client-login")) }
 
 func TestByteOrderMarkFailsOneCheck(t *testing.T) {
 	for _, habits := range []string{"bom", "bom async"} {

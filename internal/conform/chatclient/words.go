@@ -60,7 +60,7 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		if inOwnWords[i] && own(shown[i].all, right.all) == "" {
 			t.Fail(conform.NotShown, "to show "+conform.Quote(reasonOf(refusal)), "it showed the same after “%s” and “%s”", refusal, accepted)
 		}
-		if success := own(right.after, menu); i == 0 && success != "" && strings.Contains(shown[i].after, success) {
+		if success := own(right.after, menu+"\n"+t.Typed()); i == 0 && success != "" && strings.Contains(shown[i].after, success) {
 			t.Remark("after “%s” it shows %s, as after “%s”", refusal, conform.Quote(success), accepted)
 		}
 	}

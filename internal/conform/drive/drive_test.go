@@ -94,40 +94,19 @@ func TestProgram(t *testing.T) {
 	}
 }
 
-// .NET and Mono ask where the cursor is, and wait for the answer.
+// .NET needs an answer to its query, and Mono must get none.
 func TestCursorQuery(t *testing.T) {
-	program, s := start(t, `stty -icanon; printf 'first\033['; read x; printf '6nsecond'; read x; echo "got <$x>"`)
-	for _, shown := range []string{"first", "second"} {
-		s.await(t, shown)
-		if err := program.Type("\n"); err != nil {
-			t.Fatal(err)
+	for before, want := range map[string]string{"": "got <\x1b[1;1R>", "\x1b[?1h": "got <>"} {
+		program, s := start(t, `stty -icanon; printf '%sfirst\033[' "$1"; read x; printf '6nsecond'; read x; echo "got <$x>"`, before)
+		for _, shown := range []string{"first", "second"} {
+			s.await(t, shown)
+			if err := program.Type("\n"); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	if <-program.Ended(); !strings.Contains(s.String(), "got <\x1b[1;1R>") {
-		t.Errorf("%q", s)
-	}
-}
-
-func TestKeysWithoutEnter(t *testing.T) {
-	keys, err := drive.ParseKeys("keys.toml", `connect = ["1{noenter}"]
-		login = ["3{noenter}", "{name}"]
-		questions = ["Again?", "n{noenter}"]`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	programs, err := drive.New(drive.Options{Command: []string{"true"}, Keys: keys})
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := programs.Start(t.Context(), "127.0.0.1:4711", func(string) {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer program.Stop()
-	connect, _ := program.Keys("connect")
-	login, _ := program.Keys("login", "ann")
-	if reply, _ := program.(rig.Asker).Reply("Again?"); connect != "1" || login != "3ann\n" || reply != "n" {
-		t.Errorf("%q, %q, %q", connect, login, reply)
+		if <-program.Ended(); !strings.Contains(s.String(), want) {
+			t.Errorf("%q", s)
+		}
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/BurntSushi/toml"
+
+	"parley/internal/conform/rig"
 )
 
 // Template describes the menu of the course's template, and explains how to describe
@@ -73,25 +75,21 @@ func ParseKeys(name, text string) (Keys, error) {
 
 var placeholder = regexp.MustCompile(`\{[a-zA-Z]*\}`)
 
-// noEnter ends a line for a menu that reads single keys.
-const noEnter = "{noenter}"
-
-// entered returns the keys for a line.
-func entered(line string) string { return strings.TrimSuffix(line+"\n", noEnter+"\n") }
-
 func validate(name string, lines []string) error {
 	a, ok := actionCalled(name)
 	if !ok {
 		return fmt.Errorf("unknown action %q; choose one of %s", name, strings.Join(actionNames(), ", "))
 	}
-	if slices.ContainsFunc(lines, func(line string) bool { return line == noEnter || strings.Contains(entered(line), noEnter) }) {
-		return fmt.Errorf("%s: %s must end a line that has a key", name, noEnter)
+	if slices.ContainsFunc(lines, func(line string) bool {
+		return line == rig.NoEnter || strings.Contains(strings.TrimSuffix(line, rig.NoEnter), rig.NoEnter)
+	}) {
+		return fmt.Errorf("%s: %s must end a line that has a key", name, rig.NoEnter)
 	}
 	known := slices.Concat(a.args, a.may)
 	all := strings.Join(lines, "\n")
 	for _, p := range placeholder.FindAllString(all, -1) {
 		switch {
-		case p == noEnter, slices.Contains(known, p):
+		case p == rig.NoEnter, slices.Contains(known, p):
 		case len(known) == 0:
 			return fmt.Errorf("%s: unknown placeholder %s; this action has none", name, p)
 		default:
@@ -136,7 +134,7 @@ func (k Keys) reply(shown string) (keys string, ok bool) {
 	last := shown[strings.LastIndexByte(shown, '\n')+1:]
 	for pair := range slices.Chunk(k[questions], 2) {
 		if strings.Contains(last, strings.TrimSpace(pair[0])) {
-			return entered(pair[1]), true
+			return pair[1] + "\n", true
 		}
 	}
 	return "", false
@@ -159,7 +157,7 @@ func (k Keys) typed(name string, args []string, address *strings.Replacer) (keys
 		if len(a.may) > 0 {
 			line = address.Replace(line)
 		}
-		all.WriteString(filledIn.Replace(entered(line)))
+		all.WriteString(filledIn.Replace(line) + "\n")
 	}
 	return all.String(), true
 }

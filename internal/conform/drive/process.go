@@ -91,8 +91,10 @@ func environment() []string {
 	return env
 }
 
-// .NET and Mono ask even a terminal without features where its cursor is, and wait for the answer.
+// .NET asks even a terminal without features where its cursor is, and waits for the answer. Mono
+// needs none, and mixes it up with keys. It asks only with another TERM, after it has set the keypad.
 const (
+	keypadMode   = "[?1h"
 	cursorQuery  = "\x1b[6n"
 	cursorAnswer = "\x1b[1;1R"
 )
@@ -106,6 +108,7 @@ func (p *process) show(shown func(string)) {
 	for {
 		n, err := p.console.screen.Read(buf)
 		recent = recent[max(0, len(recent)-len(cursorQuery)+1):] + string(buf[:n]) // a query may be split
+		answers = answers && !strings.Contains(recent, keypadMode)
 		if answers && strings.Contains(recent, cursorQuery) {
 			answers = p.Type(cursorAnswer) == nil
 		}

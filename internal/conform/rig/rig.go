@@ -36,6 +36,9 @@ type Program interface {
 	Stop()
 }
 
+// NoEnter ends a line of keys for a menu that reads single keys. Neither it nor the line feed is typed.
+const NoEnter = "{noenter}"
+
 // Witness is a [Program] whose screen only a person can see.
 type Witness interface {
 	Program
