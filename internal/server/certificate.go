@@ -107,7 +107,11 @@ func (c *certificate) failure(now time.Time) error {
 	case c.current.Load() == nil:
 		return errNotIssued
 	}
-	return checkExpiry(c.current.Load(), now)
+	pair := c.current.Load()
+	if from := pair.Leaf.NotBefore; from.Sub(now) > time.Hour { // our clock may be late, so load accepts it
+		return fmt.Errorf("the certificate is only valid from %s, or the clock is wrong", from.Format(time.RFC3339))
+	}
+	return checkExpiry(pair, now)
 }
 
 func checkExpiry(pair *tls.Certificate, now time.Time) error {
