@@ -156,6 +156,8 @@ func TestChatPlainLabelWorksOnlyInItsLine(t *testing.T) {
 	c.shows(`(?s)no /mgs.*> /mgs bot \[paste 2: 2 lines\]`)
 	c.press("\x01\x04\x04\x04\x04/msg\r") // Ctrl+A and Ctrl+D
 	hears(t, bot, client.Message{Text: "for you", Private: true})
+	// Before the next prompt, the kernel would handle Ctrl+D.
+	c.shows(`(?s)> /msg bot \[paste 2.*\n>`)
 	c.press("\x1b[A\x01" + strings.Repeat("\x04", len("/msg bot ")) + "\r") // the previous line without its command
 	c.shows(`(?s)paste it again.*> \[paste 2`)
 	c.press("\x15end\r")
