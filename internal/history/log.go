@@ -117,10 +117,8 @@ func Open(opts Options) (*Log, error) {
 		}
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)
 	}
-	if l.marked || l.file.uncopied() > 0 { // the last server may have had a full disk
-		if err := l.file.rehearse(); !isLocked(err) {
-			l.note(err)
-		}
+	if err := l.file.rehearse(); !isLocked(err) { // or only the first message would find a full disk, or a read-only file
+		l.note(err)
 	}
 	l.running.Go(l.run)
 	l.running.Go(l.tendIndex)

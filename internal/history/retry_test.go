@@ -2,7 +2,6 @@ package history_test
 
 import (
 	"log/slog"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -98,10 +97,11 @@ func TestClosedFileIsNotDeleted(t *testing.T) {
 func TestStillFailsAfterARestart(t *testing.T) {
 	file := stored(t, "one")
 	edit(t, file, "CREATE TRIGGER refuse BEFORE INSERT ON message BEGIN SELECT raise(FAIL, 'full'); END")
-	must(t, os.WriteFile(file+"-gap", nil, 0o600))
-	synctest.Test(t, func(t *testing.T) {
-		if open(t, history.Options{File: file}).h.Disk().Err == nil {
-			t.Error("it seems to work")
-		}
-	})
+	later := func() time.Time { return noon.Add(time.Hour) } // so the start has nothing else to write
+	h, err := history.Open(history.Options{File: file, Now: later})
+	must(t, err)
+	defer h.Close(t.Context())
+	if h.Disk().Err == nil {
+		t.Error("it seems to work")
+	}
 }
