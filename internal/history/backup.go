@@ -194,6 +194,9 @@ func removeUnfinished(name string) {
 
 func (l *Log) backUpNow() error {
 	began := time.Now()
+	defer time.AfterFunc(backupRetry, func() {
+		l.log.Warn("the backup has not ended yet: its disk may hang", "file", l.opts.Backup, "after", backupRetry)
+	}).Stop()
 	if err := errors.Join(l.present(), l.file.awaitDisk(closeTime), replaceable(l.opts.Backup)); err != nil {
 		return err
 	}

@@ -1,9 +1,10 @@
 package history_test
 
 import (
-	"context"
+	"bytes"
 	"database/sql"
 	"errors"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -287,39 +288,24 @@ func TestBackupOfALostHistoryStays(t *testing.T) {
 	}
 }
 
-// stepper is a context that runs a function between the steps of a long work.
-type stepper struct {
-	context.Context //nolint:containedctx // it is one
-	between         func() error
-}
-
-func (s stepper) Err() error { return s.between() }
-
-// The copy of a served file grows in small steps, and has no message that came between them.
-func TestBackupTakesSteps(t *testing.T) {
-	const before, step = 200, 512 << 10
+// The copy of a served file has no message that came meanwhile.
+func TestBackupIsOneSnapshot(t *testing.T) {
+	const before = 200
 	file, backup := unindexed(t), newFile(t)
 	m := open(t, history.Options{File: file})
 	m.say(slices.Repeat([]string{strings.Repeat("x", 10_000)}, before)...).Stored()
-	var size int64
-	n, err := history.Backup(stepper{context.Background(), func() error {
-		drafts, _ := filepath.Glob(backup + ".unfinished-*")
-		if info, err := os.Stat(drafts[0]); err == nil && info.Size() > size {
-			if info.Size() > size+step {
-				t.Errorf("the copy has grown from %d to %d bytes at once", size, info.Size())
-			}
-			size = info.Size()
-			m.say("meanwhile").Stored()
-		}
-		return nil
-	}}, file, backup)
-	if err != nil || n != before || size < 3*step {
-		t.Fatalf("%d messages, and %d bytes after the last step: %v", n, size, err)
+	pages, to := io.Pipe()
+	go func() { to.CloseWithError(history.CopyTo(t.Context(), file, to)) }()
+	var copied bytes.Buffer
+	for err := error(nil); err == nil; m.say("meanwhile").Stored() {
+		_, err = io.CopyN(&copied, pages, 256<<10)
 	}
+	must(t, os.WriteFile(backup, copied.Bytes(), 0o600))
+	var n int
 	db, err := sql.Open("sqlite", "file:"+backup+"?mode=ro")
 	must(t, err)
 	must(t, errors.Join(db.QueryRow("SELECT count(*) FROM message").Scan(&n), db.Close()))
-	if left, _ := filepath.Glob(backup + "?*"); len(left) > 0 {
-		t.Errorf("next to a copy that was read are %v", left)
+	if left, _ := filepath.Glob(backup + "?*"); n != before || len(left) > 0 {
+		t.Errorf("the copy has %d messages, and next to it are %v", n, left)
 	}
 }

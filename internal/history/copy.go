@@ -3,14 +3,13 @@ package history
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
-	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
-
-	"modernc.org/sqlite"
 )
 
 // copyPages is how many pages of a copy the disk gets at once. A disk of 10 MB/s needs 26 ms for them.
@@ -20,7 +19,7 @@ const copyPages = 64
 func copyChecked(ctx context.Context, to *os.File, from string) (messages int64, err error) {
 	err = readOnly(from, func(f *file) error {
 		if hasLog(f.name) {
-			return f.copyGently(ctx, to)
+			return f.copyTo(ctx, &paced{history: f.name, file: to})
 		}
 		stop := keepSyncing(to)
 		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to.Name()))
@@ -75,15 +74,18 @@ func isOnDiskOf(name string, f *os.File) bool {
 	return noFile == nil && missing == nil && to.Mode().IsRegular() && shareDisk(from, to)
 }
 
+// spareRoom is twice the room at which XFS has refused a commit (decision 60).
+const spareRoom = 8 << 20
+
 // leaveRoom ends a copy of the history file name before it takes the last room from a running server.
 func leaveRoom(name string, to *os.File) error {
-	const spare = 8 << 20 // twice the room at which XFS has refused a commit (decision 60)
-	if !isOnDiskOf(name, to) || !hasLog(name) || hasRoom(name, spare) {
+	if !isOnDiskOf(name, to) || !hasLog(name) || hasRoom(name, spareRoom) {
 		return nil
 	}
-	return fmt.Errorf("%w: the server needs its last %d MiB; free some room, or write to another disk", errNoRoom, spare>>20)
+	return fmt.Errorf("%w: the server needs its last %d MiB; free some room, or write to another disk", errNoRoom, spareRoom>>20)
 }
 
+// paced writes a copy of a history, and waits for the disk after each copyPages.
 type paced struct {
 	history  string
 	file     *os.File
@@ -99,43 +101,65 @@ func (p *paced) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// copyGently copies a file that a server may use. It waits for the disk after each step. VACUUM INTO
-// cannot, so the server's commits would wait behind the whole copy (decision 39).
-func (f *file) copyGently(ctx context.Context, to *os.File) error {
-	conn, err := f.read.Conn(ctx)
+// copyTo copies a file that a server may use, page by page from one snapshot (decision 39). No call
+// of SQLite runs during a write, so the snapshot can end even if that write never does.
+func (f *file) copyTo(ctx context.Context, to io.Writer) error {
+	var guard sync.WaitGroup
+	defer guard.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var progress atomic.Bool
+	guard.Go(func() { cancel(guardLog(ctx, f.name, &progress)) })
+	pages, err := f.read.QueryContext(ctx, "SELECT pgno, data FROM sqlite_dbpage ORDER BY pgno")
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	// Without a snapshot, each commit would restart the copy. It lasts until the file is closed.
-	if _, err := conn.ExecContext(ctx, "BEGIN; SELECT 1 FROM sqlite_schema"); err != nil {
-		return err
-	}
-	err = conn.Raw(func(source any) error {
-		pages, err := source.(copier).NewBackup(uri(to.Name()) + "?_pragma=journal_mode(OFF)&_pragma=cache_size(16)")
-		if err != nil {
+	defer pages.Close()
+	for pages.Next() {
+		var number int64
+		var page []byte // sql.RawBytes would keep the snapshot until the next page
+		if err := pages.Scan(&number, &page); err != nil {
+			return cmp.Or(context.Cause(ctx), err)
+		}
+		if number == 1 {
+			copy(page[modeOffset:], withoutLog)
+		}
+		if _, err := to.Write(page); err != nil {
 			return err
 		}
-		for more := true; more && err == nil; {
-			more, err = pages.Step(copyPages)
-			if err = cmp.Or(err, ctx.Err(), syncData(to)); more && err == nil {
-				err = leaveRoom(f.name, to)
-			}
-		}
-		return cmp.Or(err, pages.Finish())
-	})
-	if reason, _, ofCopy := strings.Cut(fmt.Sprint(err), ": not an error"); ofCopy { // the driver adds the state of the source
-		return fmt.Errorf("cannot copy it to %s: %s", filepath.Dir(to.Name()), reason)
+		progress.Store(true)
 	}
-	if err == nil {
-		_, err = to.WriteAt([]byte(withoutLog), modeOffset)
-	}
-	return err
+	return cmp.Or(context.Cause(ctx), pages.Err())
 }
 
-// copier is the driver's connection.
-type copier interface {
-	NewBackup(uri string) (*sqlite.Backup, error)
+// guardLog returns why a copy of the file name must end, or nil when ctx ends. All changes pile up
+// in the log during a copy, about 60 KB for a short message. The copy sets progress after each page.
+func guardLog(ctx context.Context, name string, progress *atomic.Bool) error {
+	for before, idle := logSize(name), time.Duration(0); ; idle += answerTime {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(answerTime):
+		}
+		if progress.Swap(false) {
+			idle = 0
+		}
+		switch {
+		case logSize(name)-before <= logLimit: // the copy is not to blame, and may be the rescue from a full disk
+		case idle >= lockTime:
+			return fmt.Errorf("the copy stood still for %v while the -wal file grew: check the disks, and try again", lockTime)
+		case !hasRoom(name, spareRoom):
+			return errors.New("the -wal file would have filled its disk during the copy: free some room, or copy to a faster disk")
+		}
+	}
+}
+
+// logSize returns the size of the log of changes next to a file, or 0.
+func logSize(name string) int64 {
+	if log, err := os.Stat(name + "-wal"); err == nil {
+		return log.Size()
+	}
+	return 0
 }
 
 // These bytes of SQLite's header say that a file uses no log of changes. Otherwise a program that only

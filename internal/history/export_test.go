@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"io"
 	"os"
 	"time"
 
@@ -124,4 +125,9 @@ func OperatorPragma(name, setting string) (value string, err error) {
 func (l *Log) Parts() int {
 	n, _ := l.file.countParts(l.life)
 	return n
+}
+
+// CopyTo is how a backup reads a file in use.
+func CopyTo(ctx context.Context, name string, to io.Writer) error {
+	return readOnly(name, func(f *file) error { return f.copyTo(ctx, to) })
 }

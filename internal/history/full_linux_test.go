@@ -3,6 +3,7 @@ package history_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -36,6 +37,11 @@ func onSmallDisk(t *testing.T, test func(t *testing.T, file string)) {
 	if out, err := again.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
+}
+
+func resizeDisk(t *testing.T, file, size string) {
+	t.Helper()
+	must(t, syscall.Mount("", filepath.Dir(file), "", syscall.MS_REMOUNT, "size="+size))
 }
 
 // fillDisk fills the disk with another file. By then the log is copied, so it has room for more.
@@ -117,10 +123,7 @@ func TestRetentionOnAFullDisk(t *testing.T) {
 // A copy that fills the disk would make the server lose messages.
 func TestCopiesLeaveRoom(t *testing.T) {
 	onSmallDisk(t, func(t *testing.T, file string) {
-		resize := func(size string) {
-			must(t, syscall.Mount("", filepath.Dir(file), "", syscall.MS_REMOUNT, "size="+size))
-		}
-		resize("40m")
+		resizeDisk(t, file, "40m")
 		m := open(t, history.Options{File: file})
 		for range 100 {
 			m.say(strings.Repeat("x", 10000)).Stored()
@@ -144,4 +147,38 @@ func TestCopiesLeaveRoom(t *testing.T) {
 			t.Error("after the copies:", m.h.Disk().Err)
 		}
 	})
+}
+
+// A copy to a disk that hangs ends as soon as its snapshot harms the server, and no sooner.
+func TestCopyThatHangs(t *testing.T) {
+	for name, c := range map[string]struct {
+		disk   string
+		growth int // MiB
+		hangs  time.Duration
+		want   string
+	}{
+		"long":   {"60m", 10, time.Minute, "stood still"},
+		"tight":  {"30m", 12, 5 * time.Second, "would have filled"},
+		"short":  {"60m", 10, 20 * time.Second, "<nil>"},
+		"rescue": {"6m", 1, time.Minute, "<nil>"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onSmallDisk(t, func(t *testing.T, file string) {
+				resizeDisk(t, file, c.disk)
+				m := open(t, history.Options{File: file})
+				target, to := io.Pipe()
+				go func() { to.CloseWithError(history.CopyTo(t.Context(), file, to)) }()
+				synctest.Wait()
+				edit(t, file, "CREATE TABLE other AS SELECT zeroblob(?) AS filler", c.growth<<20)
+				m.say("meanwhile").Stored()
+				<-time.After(c.hangs)
+				if size := logSize(t, file); c.want != "<nil>" && size > history.LogStep {
+					t.Errorf("the log still has %d bytes", size)
+				}
+				if _, err := io.Copy(io.Discard, target); !strings.Contains(fmt.Sprint(err), c.want) {
+					t.Errorf("got %v, want %s", err, c.want)
+				}
+			})
+		})
+	}
 }

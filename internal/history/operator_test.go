@@ -230,3 +230,11 @@ func TestRemovalsWaitForAReader(t *testing.T) {
 		}
 	}
 }
+
+// stepper is a context that runs a function between the steps of a long work.
+type stepper struct {
+	context.Context //nolint:containedctx // it is one
+	between         func() error
+}
+
+func (s stepper) Err() error { return s.between() }

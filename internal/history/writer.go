@@ -5,7 +5,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -338,7 +337,7 @@ func (l *Log) closeFile() error {
 	}
 	l.rescueLog()
 	err := l.file.close()
-	if log, missing := os.Stat(l.lock.name + "-wal"); missing == nil && log.Size() > 0 {
+	if logSize(l.lock.name) > 0 {
 		l.log.Warn("the -wal file still has changes: if you move or replace the history, keep this file with the old one",
 			"file", l.lock.name+"-wal")
 	}
