@@ -22,7 +22,7 @@ def listen():
     for line in server.makefile():
         print(line)
 def tell(command):
-    server.sendall(command.encode() + b"\n")
+    server.sendall(command.encode("utf-8-sig" if "boms" in habits else "utf-8") + b"\n")
     if "async" not in habits:
         print(server.recv(100))
 if "welcomes" in habits:
@@ -100,7 +100,7 @@ func TestEchoIsNoQuestion(t *testing.T) { wantPassed(t, checkConsole(t, "echoes"
 func TestSingleKeys(t *testing.T) { wantPassed(t, checkConsole(t, "keys", "client-login")) }
 
 func TestByteOrderMarkFailsOneCheck(t *testing.T) {
-	for _, habits := range []string{"bom", "bom async"} {
+	for _, habits := range []string{"bom", "bom async", "boms"} {
 		t.Run(habits, func(t *testing.T) {
 			for _, r := range checkConsole(t, habits, "client-login").Results {
 				meets := r.Check.ID == "client-sync"

@@ -136,6 +136,9 @@ func showsBoth(t *conform.ClientT, from int, message, answer string) bool {
 // overlookInstead makes the other checks read a wrong word, such as async, as sync. It
 // must not be a command that they expect.
 func overlookInstead(t *conform.ClientT, sent string) {
+	if sent == conform.BOM+"sync" {
+		return // the run overlooks that mark in all lines
+	}
 	if rest, ok := strings.CutPrefix(sent, "sync "); ok { // such as null, which other commands get too
 		t.Overlook(conform.Habit{
 			Says: conform.Quote(rest) + " after a command",
