@@ -252,6 +252,15 @@ func (t *ServerT) report(result *Result) {
 	}
 }
 
+// Survives fails a check that runs alone if a started program ends within a moment. While a runtime
+// such as .NET's crashes, its other threads still answer.
+func (t *ServerT) Survives() {
+	t.run.host.mayEnd()
+	if _, ending := t.run.host.look(); ending != "" {
+		t.Fail(Closed, "the server to keep running", "it ended a moment later")
+	}
+}
+
 func wholeProgram(ending string) string {
 	if ending == "exit status 0" {
 		return "the whole program ended without an error: a server keeps accepting clients in a loop"

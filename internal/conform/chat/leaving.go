@@ -76,14 +76,14 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 	alice.PassOver(isMessage)
 	leave(bob)
 	inherits(t, alice, bob)
-	if t.Course() {
-		return
+	if !t.Course() {
+		t.Note("A server that looks for departed clients only now and then has just done so. So another pair tries the same.")
+		alice, bob = t.Connect("alice2"), member(t, "bob2")
+		alice.PassOver(isMessage)
+		leave(bob)
+		inherits(t, alice, bob)
 	}
-	t.Note("A server that looks for departed clients only now and then has just done so. So another pair tries the same.")
-	alice, bob = t.Connect("alice2"), member(t, "bob2")
-	alice.PassOver(isMessage)
-	leave(bob)
-	inherits(t, alice, bob)
+	t.Survives()
 }
 
 func nameFreeInAnyState(t *conform.ServerT) {

@@ -183,6 +183,7 @@ func usersGone(t *conform.ServerT, leave func(*conform.Peer)) {
 	}
 	leave(bob)
 	awaitGone(t, alice, bob.Name)
+	t.Survives()
 }
 
 // awaitGone lets alice ask for the list until bob's name is gone.

@@ -364,6 +364,7 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	for range t.Attempts("a message to bob to be refused", afterLeaving(t)) {
 		alice.Send(privmsg(bob.Name, t.Text("are you there?")))
 		if got = answer(t, alice); got == incorrectRecipient {
+			t.Survives()
 			return
 		}
 	}
