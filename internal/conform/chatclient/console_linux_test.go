@@ -14,6 +14,10 @@ const console = `
 import os, socket, sys, termios, threading, time, tty
 habits = sys.argv[1].split()
 def ask(question):
+    if "raw" in habits:
+        tty.setraw(0, termios.TCSANOW)
+        print(question, end=" ")
+        return b"".join(iter(lambda: os.read(0, 3), b"\r")).decode()
     return input(question + ("\n" if "lines" in habits else " "))
 def pause():
     time.sleep(0.2)
@@ -98,6 +102,9 @@ func TestEchoIsNoQuestion(t *testing.T) { wantPassed(t, checkConsole(t, "echoes"
 
 // A key must come alone: without Enter, and without the next line.
 func TestSingleKeys(t *testing.T) { wantPassed(t, checkConsole(t, "keys", "client-login")) }
+
+// A program with its own line editor may know Enter only as a CR that comes alone.
+func TestEnterIsACarriageReturn(t *testing.T) { wantPassed(t, checkConsole(t, "raw", "client-login")) }
 
 func TestByteOrderMarkFailsOneCheck(t *testing.T) {
 	for _, habits := range []string{"bom", "bom async", "boms"} {
