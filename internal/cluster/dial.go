@@ -72,6 +72,8 @@ func (d dialer) Dial(network, address string) (net.Conn, error) {
 		var conn net.Conn
 		conn, err = (&net.Dialer{Timeout: attempt}).DialContext(d.ctx, network, net.JoinHostPort(ips[i].String(), port))
 		if err == nil {
+			// After a close, the kernel must not deliver old messages behind those of the next connection (P-80).
+			_ = conn.(*net.TCPConn).SetLinger(0) // fails only if the connection has ended
 			// The library's Close waits behind all writes, so this limits the time to return the lease.
 			context.AfterFunc(d.ctx, func() { time.AfterFunc(farewell, func() { _ = conn.Close() }) })
 			return impatient{conn}, nil

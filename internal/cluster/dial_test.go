@@ -79,6 +79,26 @@ func TestConnectionEndsWithItsLink(t *testing.T) {
 	eventually(t, "the connection has ended", func() bool { return !conn.Connected() })
 }
 
+// After an orderly close, the kernel would deliver old messages when the network returns.
+//
+// Rules: P-80
+func TestAbandonedConnectionIsReset(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	go cluster.Dial(t.Context(), &cluster.Options{URLs: silent.Addr().String()}, 1)
+	conn, err := silent.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := io.ReadAll(conn); err == nil {
+		t.Error("it was closed in order")
+	}
+}
+
 // NATS counts what it has sent into a broken connection as delivered, and only a later entry would
 // show the gap. So the reader must begin again.
 //
