@@ -226,8 +226,6 @@ func (l *link) measure() error {
 		case r.base != has.FirstID:
 			r.opts.Log.Warn("the stream has been replaced")
 			at = 0
-		case at > has.Last:
-			r.opts.Log.Error("NATS has lost messages that it had acknowledged", "last", has.Last, "delivered", at)
 		}
 		if at+1 < has.First { // the log has dropped what our members have missed
 			at = has.First - 1
@@ -244,13 +242,27 @@ func (l *link) measure() error {
 }
 
 // fill uses up the sequences of entries that NATS has lost: our members have seen the IDs of
-// other messages there.
+// other messages there. It goes by the acknowledgements, because each needless entry would
+// displace a message. last may come from a replica that is still empty, and other nodes fill too.
 func (l *link) fill(last uint64) error {
+	delivered := l.room.delivered.now()
+	if last >= delivered {
+		return nil
+	}
+	last, err := l.append(Messages, Entry{})
+	if err != nil || last > delivered {
+		return err
+	}
+	l.room.opts.Log.Error("NATS has lost messages that it had acknowledged", "last", last-1, "delivered", delivered)
+	var full atomic.Bool
 	var filling errgroup.Group
 	filling.SetLimit(claimsAtOnce)
-	for ; last < l.room.delivered.now(); last++ {
+	for ; last < delivered && !full.Load(); last++ {
 		filling.Go(func() error {
-			_, err := l.append(Messages, Entry{})
+			sequence, err := l.append(Messages, Entry{})
+			if sequence >= delivered {
+				full.Store(true)
+			}
 			return err
 		})
 	}

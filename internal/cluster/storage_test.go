@@ -254,3 +254,34 @@ func TestDeletedStreamIsNoticed(t *testing.T) {
 		t.Errorf("it has repeated %d requests", retries)
 	}
 }
+
+// emptyReplica reports the extent as a server does that has restarted without its data.
+type emptyReplica struct{ cluster.NATS }
+
+func (n emptyReplica) Extent(ctx context.Context) (cluster.Extent, error) {
+	has, err := n.NATS.Extent(ctx)
+	return cluster.Extent{FirstID: has.FirstID}, err
+}
+
+// Each entry that a node adds for a lost one counts for retention.
+//
+// Rules: X-4
+func TestEmptyReplicaDisplacesNoHistory(t *testing.T) {
+	const said = 20
+	nats := startNATS(t, t.TempDir(), 0)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return emptyReplica{conn}, err
+	}
+	one := open(t, nats, opts)
+	a := join(t, one)
+	for range said {
+		a.says("hello")
+	}
+	one.Interrupt()
+	eventually(t, "the node has joined again", func() bool { return one.Partitioned() == nil })
+	if added := one.Stats.Heard.Load() - said; added > 2 { // one asks for the sequence, and one may be a rehearsal
+		t.Errorf("it has added %d entries", added)
+	}
+}
