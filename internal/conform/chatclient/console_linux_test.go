@@ -17,7 +17,7 @@ def ask(question):
     if "raw" in habits:
         tty.setraw(0, termios.TCSANOW)
         print(question, end=" ")
-        return b"".join(iter(lambda: os.read(0, 3), b"\r")).decode()
+        return b"".join(iter(lambda: os.read(0, 1), b"\r")).decode()
     return input(question + ("\n" if "lines" in habits else " "))
 def pause():
     time.sleep(0.2)
@@ -103,7 +103,7 @@ func TestEchoIsNoQuestion(t *testing.T) { wantPassed(t, checkConsole(t, "echoes"
 // A key must come alone: without Enter, and without the next line.
 func TestSingleKeys(t *testing.T) { wantPassed(t, checkConsole(t, "keys", "client-login")) }
 
-// A program with its own line editor may know Enter only as a CR that comes alone.
+// A program with its own line editor may know Enter only as a CR.
 func TestEnterIsACarriageReturn(t *testing.T) { wantPassed(t, checkConsole(t, "raw", "client-login")) }
 
 func TestByteOrderMarkFailsOneCheck(t *testing.T) {

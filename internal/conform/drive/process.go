@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -20,8 +19,6 @@ const (
 	// drain is how long to wait for the output of a program that has ended. The output is
 	// there at once, unless another process keeps the terminal open.
 	drain = 200 * time.Millisecond
-	// editing is how long a program's own line editor may take to read the [strokes] of a line.
-	editing = time.Second
 	// typing is how long a program may leave its input buffer full. A busy machine may take
 	// seconds to write into an empty one.
 	typing = 10 * time.Second
@@ -113,7 +110,7 @@ func (p *process) show(shown func(string)) {
 		recent = recent[max(0, len(recent)-len(cursorQuery)+1):] + string(buf[:n]) // a query may be split
 		answers = answers && !strings.Contains(recent, keypadMode)
 		if answers && strings.Contains(recent, cursorQuery) {
-			answers = p.write(cursorAnswer) == nil
+			answers = p.Type(cursorAnswer) == nil
 		}
 		if n > 0 {
 			shown(string(buf[:n]))
@@ -138,28 +135,11 @@ func (p *process) await() {
 	close(p.ended)
 }
 
-// strokes are the parts of a line that an editor gets one after the other. Some know Enter only if it
-// comes alone, and break letters of several bytes otherwise.
-var strokes = regexp.MustCompile(`[ -~]+|.`)
-
-// Type types keys. An LF is the key Enter.
+// Type types keys, all at once: a program that reads single keys may drop what comes in between.
 func (p *process) Type(keys string) error {
-	if !p.editsLines() {
-		return p.write(keys)
+	if p.console.terminal { // Enter is a CR. The terminal makes it an LF, unless the program has its own line editor.
+		keys = strings.ReplaceAll(keys, "\n", "\r")
 	}
-	end := time.Now().Add(editing)
-	for i, stroke := range strokes.FindAllString(strings.ReplaceAll(keys, "\n", "\r"), -1) {
-		for i > 0 && p.HasUnread() && time.Now().Before(end) {
-			<-time.After(time.Millisecond)
-		}
-		if err := p.write(stroke); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *process) write(keys string) error {
 	typed := make(chan error, 1) // pipes have no deadlines on every system
 	go func() {
 		_, err := p.console.keys.WriteString(keys)

@@ -37,27 +37,11 @@ func OpenTerminal() (ours, theirs *os.File, err error) {
 
 // HasUnread reports whether typed lines still wait in the program's terminal.
 func (p *process) HasUnread() bool {
-	return p.askTerminal(func(fd int) bool {
-		_, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0) // waits for keys that are still on their way in the kernel
-		unread, err := unix.IoctlGetInt(fd, unix.TIOCINQ)
-		return err == nil && unread > 0
-	})
-}
-
-// editsLines reports whether the program takes keys as they come, and Enter as a CR.
-func (p *process) editsLines() bool {
-	return p.askTerminal(func(fd int) bool {
-		settings, err := unix.IoctlGetTermios(fd, getSettings)
-		return err == nil && settings.Iflag&unix.ICRNL == 0 && settings.Lflag&unix.ICANON == 0
-	})
-}
-
-// askTerminal calls ask with the program's side of its terminal. Without one, it reports false.
-func (p *process) askTerminal(ask func(fd int) bool) bool {
 	fd, err := unix.Open(p.console.in.Name(), unix.O_RDONLY|unix.O_NOCTTY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return false
 	}
 	defer func() { _ = unix.Close(fd) }()
-	return ask(fd)
+	unread, err := unix.IoctlGetInt(fd, unix.TIOCINQ)
+	return err == nil && unread > 0
 }
