@@ -197,3 +197,6 @@ func Servers(ctx context.Context, urls string) ([]string, error) {
 	defer n.Close()
 	return n.conn.Servers(), nil
 }
+
+// TryInject appends an empty block, with all repeats.
+func (r *Room) TryInject() { _, _ = r.current().append(Messages, Entry{}) }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -24,7 +25,7 @@ type pendingBlock struct {
 	since      time.Time
 	reply      func(n int)
 
-	stored atomic.Bool // NATS has acknowledged it
+	stored atomic.Bool // NATS has acknowledged it, or the log has brought it back
 }
 
 // Publish delivers b to all members of all nodes except from, and replies with their number
@@ -53,8 +54,13 @@ func (l *link) publish(own *pendingBlock) {
 	r.pending[id] = own
 	r.publishing += len(wire)
 	l.running.Go(func() {
-		_, err := l.append(Messages, Entry{ID: id, Value: wire}) // if it fails, the link ends: see publishPending
-		if own.stored.Store(err == nil); err != nil {
+		_, err := ask(l.ctx, l, func(ctx context.Context) (uint64, error) {
+			if own.stored.Load() { // on a slow link, needless repeats would make all acknowledgements late
+				return 0, nil
+			}
+			return l.nats.Append(ctx, Messages, Entry{ID: id, Value: wire})
+		})
+		if own.stored.Store(err == nil); err != nil { // the link has ended: see publishPending
 			r.refused.Store(true)
 		}
 	})
@@ -168,6 +174,7 @@ func (l *link) deliver(e Entry) (backlog int) {
 	own := r.arrived(e.ID)
 	if own != nil {
 		b, from = own.Block, own.from
+		own.stored.Store(true)
 	}
 	switch {
 	case len(e.Value) == 0: // see fill

@@ -285,3 +285,38 @@ func TestEmptyReplicaDisplacesNoHistory(t *testing.T) {
 		t.Errorf("it has added %d entries", added)
 	}
 }
+
+// congested is NATS whose acknowledgements of messages all come too late.
+type congested struct {
+	cluster.NATS
+	sent *atomic.Int32
+}
+
+func (c congested) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
+	sequence, err := c.NATS.Append(ctx, to, e)
+	if to == cluster.Messages {
+		if strings.Contains(string(e.Value), "first") {
+			c.sent.Add(1)
+		}
+		return 0, context.DeadlineExceeded
+	}
+	return sequence, err
+}
+
+// On a slow link, repeats delay each other's acknowledgements until the node is partitioned.
+func TestDeliveredBlockIsNotRepeated(t *testing.T) {
+	nats, sent := startNATS(t, t.TempDir(), 0), new(atomic.Int32)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return congested{conn, sent}, err
+	}
+	one := open(t, nats, opts)
+	join(t, one).says("first")
+	most, retries := sent.Load()+1, one.Stats.Retries.Load() // one may be on its way
+	go one.TryInject()
+	eventually(t, "a later entry has been repeated often", func() bool { return one.Stats.Retries.Load() > retries+6 })
+	if sent.Load() > most {
+		t.Errorf("it was sent %d times", sent.Load())
+	}
+}
