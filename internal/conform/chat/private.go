@@ -360,6 +360,9 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage) // notices of his departure, for example
 	bob.Close()
+	if t.Course() {
+		t.Let(conform.Silence) // or chance decides whether the server writes to him, and meets a reset
+	}
 	got := ""
 	for range t.Attempts("a message to bob to be refused", afterLeaving(t)) {
 		alice.Send(privmsg(bob.Name, t.Text("are you there?")))
