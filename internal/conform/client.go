@@ -180,11 +180,17 @@ func (t *ClientT) awaitQuiet(d time.Duration) {
 	}
 }
 
+// How many of a program's last lines a report has.
+const (
+	quotedLines = 3  // in a message
+	traceLines  = 25 // after a crash: Java and Node print the error above its stack trace
+)
+
 func (t *ClientT) failIfEndless(endless bool) {
 	if endless {
 		t.stopIfInterrupted()
 		t.FailBecause("the program prints without end: look for a loop that never waits for input",
-			Timeout, "to wait for its user", "its last output: %s", quoteOr("only control characters", t.rig.Tail()))
+			Timeout, "to wait for its user", "its last output: %s", quoteOr("only control characters", t.rig.Tail(quotedLines)))
 	}
 }
 
@@ -338,7 +344,7 @@ func (t *ClientT) failIfEnded(expected string, d time.Duration) {
 	if !t.endsWithin(d) {
 		return
 	}
-	kind, ending, output := Crashed, t.rig.Ending(), quoteOr("nothing", t.rig.Tail())
+	kind, ending, output := Crashed, t.rig.Ending(), quoteOr("nothing", t.rig.Tail(quotedLines))
 	switch {
 	case ending == "exit status 0":
 		kind = Ended

@@ -329,7 +329,7 @@ func (r *run) try(c *Check, stream string) (result Result) {
 		result = t.result(recover())
 		server.report(&result)
 		if result.Kind == Crashed && client.rig != nil {
-			result.Printed = client.rig.Tail() // a stack trace is hard to read in quotes
+			result.Printed = client.rig.Tail(traceLines) // a stack trace is hard to read in quotes
 		}
 		result.byHand, result.wasBusy = client.ByHand(), wasBusy()
 		if result.Kind == BrokeOff {

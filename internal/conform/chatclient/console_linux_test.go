@@ -29,6 +29,8 @@ def tell(command):
     server.sendall(command.encode("utf-8-sig" if "boms" in habits else "utf-8") + b"\n")
     if "async" not in habits:
         print(server.recv(100))
+if "crashes" in habits:
+    sys.exit("Cannot find module" + "\n    at require" * 20)
 if "welcomes" in habits:
     pause()
 def key(question):
@@ -105,6 +107,13 @@ func TestSingleKeys(t *testing.T) { wantPassed(t, checkConsole(t, "keys", "clien
 
 // A program with its own line editor may know Enter only as a CR.
 func TestEnterIsACarriageReturn(t *testing.T) { wantPassed(t, checkConsole(t, "raw", "client-login")) }
+
+// Node and Java print the error above its stack trace.
+func TestCrashShowsItsError(t *testing.T) {
+	if r := checkConsole(t, "crashes", "client-connect").Results[0]; !strings.Contains(r.Printed, "Cannot find module") {
+		t.Errorf("%s\nprinted: %q", describe(r), r.Printed)
+	}
+}
 
 func TestByteOrderMarkFailsOneCheck(t *testing.T) {
 	for _, habits := range []string{"bom", "bom async", "boms"} {

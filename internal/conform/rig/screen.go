@@ -70,8 +70,8 @@ func (s *Screen) New(from int) string {
 
 // Tail returns the last lines shown, where an error message would be. Of a long line, it
 // returns only both ends.
-func (s *Screen) Tail() string {
-	const most, end = 3, 500 // lines, and bytes at each end of a line
+func (s *Screen) Tail(most int) string {
+	const end = 500 // bytes at each end of a line
 	lines := strings.Split(strings.TrimSpace(s.Text()), "\n")
 	lines = lines[max(0, len(lines)-most):]
 	for i, line := range lines {

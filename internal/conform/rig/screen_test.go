@@ -30,7 +30,7 @@ func TestScreen(t *testing.T) {
 func TestTailOfLongLines(t *testing.T) {
 	var s Screen
 	s.show("menu\nTraceback\nError: " + strings.Repeat("æ", 1<<20) + " is wrong\nbye\n")
-	got := s.Tail()
+	got := s.Tail(3)
 	if len(got) > 2000 || !strings.HasPrefix(got, "Traceback\nError: æ") || !strings.HasSuffix(got, "æ is wrong\nbye") {
 		t.Errorf("got %d bytes: %.40q", len(got), got)
 	}
