@@ -230,6 +230,7 @@ func (l *link) measure() error {
 			if most := uint64(r.opts.Remember); has.Last > most {
 				at = max(at, has.Last-most)
 			}
+			r.history.Skip(idOf(has.FirstID, at+1)) // the blocks after that may all be empty
 		case r.base != has.FirstID:
 			r.opts.Log.Warn("the stream has been replaced")
 			at = 0

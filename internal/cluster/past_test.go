@@ -168,3 +168,17 @@ func TestRetentionAppliesToMemory(t *testing.T) {
 		t.Errorf("a client that has seen all got %q", got)
 	}
 }
+
+// After NATS has lost many messages, all blocks that a new node fetches may be empty.
+//
+// Rules: X-5
+func TestHistoryBehindEmptyBlocks(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, cluster.Options{Node: "one"})
+	join(t, one).says("before the loss")
+	one.Inject(nil)
+	two := open(t, nats, cluster.Options{Node: "two", Remember: 1})
+	if got := history(t, two, proto.Page{N: 10}); !strings.Contains(got, "before the loss") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -87,6 +87,13 @@ func (h *History) Start(first int64) {
 	h.memory.lost = max(h.memory.lost, first-1)
 }
 
+// Skip notes that the messages before the ID next are only in the archive.
+func (h *History) Skip(next int64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.given = max(h.given, next-1)
+}
+
 // Record takes the n lines of wire, which are in the archive. The first has the stamp
 // first, the others have the IDs after it. IDs ascend from call to call. wire must not
 // change any more.
