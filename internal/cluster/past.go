@@ -15,6 +15,9 @@ import (
 // the node is partitioned, the archive is unreachable and reports a gap.
 type archive struct{ room *Room }
 
+// errLagging makes a request be repeated, or messages would be missing without a gap.
+var errLagging = errors.New("a replica that is behind has answered")
+
 // oneRead is how many blocks are read in one go at most.
 const oneRead = 128
 
@@ -33,7 +36,14 @@ func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
 		return nil, cancel, nil
 	}
 	stop := context.AfterFunc(l.ctx, cancel)
-	has, err := ask(ctx, l, l.nats.Extent)
+	delivered := a.room.delivered.now()
+	has, err := ask(ctx, l, func(ctx context.Context) (Extent, error) {
+		has, err := l.nats.Extent(ctx)
+		if err == nil && has.Last < delivered {
+			err = errLagging
+		}
+		return has, err
+	})
 	a.room.opts.Do(func() {
 		if r := a.room; err == nil && has.FirstID == r.base {
 			r.first = max(r.first, idOf(r.base, has.First))
@@ -56,7 +66,15 @@ type past struct {
 // before. It returns the sequence of the next block to read.
 func (p *past) read(from, to uint64, after, before int64) (next uint64, err error) {
 	entries, err := ask(p.ctx, p.link, func(ctx context.Context) ([]Entry, error) {
-		return p.link.nats.Read(ctx, from, int(to-from+1))
+		entries, err := p.link.nats.Read(ctx, from, int(to-from+1))
+		if err != nil || len(entries) > 0 {
+			return entries, err
+		}
+		newest, err := p.link.nats.Newest(ctx, Messages, "") // only the leader answers this
+		if newest.Sequence >= from {
+			err = errLagging
+		}
+		return nil, err
 	})
 	if err != nil && errors.Is(p.ctx.Err(), context.DeadlineExceeded) {
 		err = errors.New("NATS has not sent the old messages in time")

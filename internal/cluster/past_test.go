@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -180,5 +181,45 @@ func TestHistoryBehindEmptyBlocks(t *testing.T) {
 	two := open(t, nats, cluster.Options{Node: "two", Remember: 1})
 	if got := history(t, two, proto.Page{N: 10}); !strings.Contains(got, "before the loss") {
 		t.Errorf("got %q", got)
+	}
+}
+
+// lagging is NATS in which a replica without messages gives the next answer of one kind.
+type lagging struct {
+	cluster.NATS
+	read, extent *atomic.Bool
+}
+
+func (n lagging) Read(ctx context.Context, from uint64, count int) ([]cluster.Entry, error) {
+	if n.read.Swap(false) {
+		return nil, nil
+	}
+	return n.NATS.Read(ctx, from, count)
+}
+
+func (n lagging) Extent(ctx context.Context) (cluster.Extent, error) {
+	if n.extent.Swap(false) {
+		return emptyReplica{n.NATS}.Extent(ctx)
+	}
+	return n.NATS.Extent(ctx)
+}
+
+// Rules: X-7
+func TestLaggingReplicaHidesNoHistory(t *testing.T) {
+	nats, read, extent := startNATS(t, t.TempDir(), 0), new(atomic.Bool), new(atomic.Bool)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Remember: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return lagging{conn, read, extent}, err
+	}
+	one := open(t, nats, opts)
+	a := join(t, one)
+	a.says("only in NATS")
+	a.says("in memory")
+	for kind, lags := range map[string]*atomic.Bool{"read": read, "extent": extent} {
+		lags.Store(true)
+		if got := history(t, one, proto.Page{N: 10}); !strings.Contains(got, "only in NATS") {
+			t.Errorf("%s: got %q", kind, got)
+		}
 	}
 }
