@@ -42,6 +42,7 @@ func TestEditedByHand(t *testing.T) {
 		sender, text string
 	}{
 		{-7, at, "bob", "below all"},
+		{0, at, "bob", "no ID"},
 		{1, at, "bob", "word \x1b[2J"},
 		{2, at, "bob", "word one\nmsg eve two\r\n@3 x"},
 		{3, at, "b ob\nmsg eve", "word x"},
@@ -58,6 +59,7 @@ func TestEditedByHand(t *testing.T) {
 	edit(t, file, "DELETE FROM message WHERE id > ?", int64(proto.MaxID)) // below, that is an error
 	for _, lines := range []int{1, 1000} {
 		h := open(t, history.Options{File: file, MemoryLines: lines}).h
+		must(t, h.Disk().Err)
 		search, err := h.Search(t.Context(), nil, []byte("word"), h.Newest(), func() {})
 		if err != nil {
 			t.Fatal(err)

@@ -128,7 +128,8 @@ func (l *Log) retry() {
 // on a disk that is too full for any message.
 func (f *file) rehearse() error {
 	err := f.transactUntil(time.Now(), func(tx *sql.Tx) error {
-		_, err := tx.Exec("INSERT INTO message VALUES (0, 0, '', printf('%*s', ?, '')); DELETE FROM message WHERE id = 0", maxGroup)
+		const both = "INSERT INTO message VALUES (NULL, 0, '', printf('%*s', ?, '')); DELETE FROM message WHERE id = last_insert_rowid()"
+		_, err := tx.Exec(both, maxGroup)
 		return err
 	})
 	if err != nil {
