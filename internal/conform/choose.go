@@ -157,6 +157,7 @@ func (t *ClientT) awaitRead() {
 func (t *ClientT) reply() {
 	if asker, ok := t.rig.Program.(rig.Asker); ok {
 		if keys, asked := asker.Reply(t.Screen()[t.typedAt:]); asked {
+			t.Let(4 * pause) // getch() drops what was typed before it, and comes after the question
 			early := t.rig.Last == ""
 			if t.enter(keys); early {
 				t.rig.Last = "" // the first menu is still to come

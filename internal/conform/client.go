@@ -173,9 +173,9 @@ func (t *ClientT) serve() {
 func (t *ClientT) awaitQuiet(d time.Duration) {
 	ctx, cancel := t.within(maxTimeouts*t.opts.Timeout + d)
 	defer cancel()
-	for before := -1; before != len(t.Screen()); {
+	for before, typedAt := -1, 0; before != len(t.Screen()) || typedAt != t.typedAt; { // a reply takes time
 		t.failIfEndless(ctx.Err() != nil)
-		before = len(t.Screen())
+		before, typedAt = len(t.Screen()), t.typedAt
 		t.await(d, func() bool { return before != len(t.Screen()) })
 	}
 }

@@ -21,7 +21,11 @@ def ask(question):
     return input(question + ("\n" if "lines" in habits else " "))
 def pause():
     time.sleep(0.2)
-    input("Press any key\n")
+    print("Press any key")
+    if "getch" in habits:
+        time.sleep(0.01)
+        termios.tcflush(0, termios.TCIFLUSH)
+    input()
 def listen():
     for line in server.makefile():
         print(line)
@@ -29,6 +33,8 @@ def tell(command):
     server.sendall(command.encode("utf-8-sig" if "boms" in habits else "utf-8") + b"\n")
     if "async" not in habits:
         print(server.recv(100))
+if "igncr" in habits:
+    os.system("stty igncr")
 if "crashes" in habits:
     sys.exit("Cannot find module" + "\n    at require" * 20)
 if "welcomes" in habits:
@@ -94,7 +100,7 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 
 // A question that comes late must not get the next choice as its reply.
 func TestChoiceWaitsForAQuestion(t *testing.T) {
-	for _, habits := range []string{"pauses lines", "pauses welcomes"} {
+	for _, habits := range []string{"pauses lines", "pauses welcomes", "pauses getch"} {
 		t.Run(habits, func(t *testing.T) { wantPassed(t, checkConsole(t, habits, "client-login")) })
 	}
 }
@@ -107,6 +113,11 @@ func TestSingleKeys(t *testing.T) { wantPassed(t, checkConsole(t, "keys", "clien
 
 // A program with its own line editor may know Enter only as a CR.
 func TestEnterIsACarriageReturn(t *testing.T) { wantPassed(t, checkConsole(t, "raw", "client-login")) }
+
+// JLine does that on a terminal without features.
+func TestCarriageReturnsAreIgnored(t *testing.T) {
+	wantPassed(t, checkConsole(t, "igncr", "client-connect"))
+}
 
 // Node and Java print the error above its stack trace.
 func TestCrashShowsItsError(t *testing.T) {

@@ -137,7 +137,7 @@ func (p *process) await() {
 
 // Type types keys, all at once: a program that reads single keys may drop what comes in between.
 func (p *process) Type(keys string) error {
-	if p.console.terminal { // Enter is a CR. The terminal makes it an LF, unless the program has its own line editor.
+	if p.console.passesCR() { // the program has its own line editor, which may know Enter only as that
 		keys = strings.ReplaceAll(keys, "\n", "\r")
 	}
 	typed := make(chan error, 1) // pipes have no deadlines on every system

@@ -6,3 +6,5 @@ package drive
 const HasTerminals = false
 
 func openConsole() (*console, error) { return openPipes() }
+
+func (*console) passesCR() bool { return false }

@@ -57,3 +57,14 @@ func prepare(blocking, theirs *os.File) (*os.File, error) {
 	}
 	return os.NewFile(uintptr(fd), blocking.Name()), nil
 }
+
+// passesCR reports whether this is a terminal that neither drops a typed CR, nor makes it an LF.
+func (c *console) passesCR() (passes bool) {
+	if keys, err := c.keys.SyscallConn(); err == nil {
+		_ = keys.Control(func(fd uintptr) { // if it is closed, typing fails too
+			settings, err := unix.IoctlGetTermios(int(fd), getSettings)
+			passes = err == nil && settings.Iflag&(unix.IGNCR|unix.ICRNL) == 0
+		})
+	}
+	return passes
+}
