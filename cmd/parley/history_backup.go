@@ -2,11 +2,13 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"parley/internal/history"
+	"parley/internal/terminal"
 )
 
 func newHistoryBackup(w world) *cobra.Command {
@@ -22,6 +24,7 @@ it becomes BACKUP` + history.Old + `. parley serve --history-backup does the sam
 			if to == "" {
 				return usagef("--to is missing; name the file for the copy")
 			}
+			terminal.NotifySuspend(make(chan os.Signal, 1)) // suspended, it would make the -wal file grow
 			n, err := history.Backup(cmd.Context(), args[0], to)
 			if err == nil {
 				_, err = fmt.Fprintf(w.out, "Wrote and checked %s. Messages: %d.\n", to, n)
