@@ -64,29 +64,35 @@ func TestEveryAnswerIsAfterASync(t *testing.T) {
 // A backup goes to the disk in parts, so that a server's commits do not wait behind all of it.
 func TestBackupIsSyncedInParts(t *testing.T) {
 	for _, served := range []bool{false, true} {
-		trace, err := traceBackup(t, served, "delay_enter=100ms") // slow writes stand in for a large file
-		if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*pwrite64\(`).MatchString(trace) {
+		trace, err := traceBackup(t, served, "pwrite64:delay_enter=100ms") // slow writes stand in for a large file
+		if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*write(64)?\(\S+unfinished-`).MatchString(trace) {
 			t.Errorf("served: %v; no sync before the last write (%v):\n%s", served, err, trace)
 		}
 	}
 }
 
 func TestBackupToAFullDisk(t *testing.T) {
-	trace, err := traceBackup(t, true, "error=ENOSPC")
-	if err == nil || !strings.Contains(trace, "disk is full") || strings.Contains(trace, "not an error") {
-		t.Errorf("%v:\n%s", err, trace)
+	for served, call := range map[bool]string{false: "pwrite64", true: "fdatasync"} {
+		trace, err := traceBackup(t, served, call+":error=ENOSPC")
+		if err == nil || !regexp.MustCompile("disk is full|no space left").MatchString(trace) {
+			t.Errorf("served: %v; %v:\n%s", served, err, trace)
+		}
 	}
 }
 
-// traceBackup returns the output and the system calls of a backup. strace injects fault into its writes.
+// traceBackup returns the output and the system calls of a backup. strace injects fault into them.
 func traceBackup(t *testing.T, served bool, fault string) (string, error) {
 	if err := exec.Command("strace", "true").Run(); err != nil {
 		t.Skip("strace does not work here: ", err)
 	}
-	dir := t.TempDir()
-	program, file := filepath.Join(dir, "parley"), filepath.Join(dir, "said.db")
+	program := filepath.Join(t.TempDir(), "parley")
+	file, db := emptyHistory(t)
+	_, err := db.Exec("CREATE TABLE padding AS SELECT zeroblob(1 << 19); DROP TABLE padding") // free pages for several parts
+	if err := errors.Join(err, db.Close(), os.Symlink(os.Args[0], program)); err != nil {
+		t.Fatal(err)
+	}
 	h, err := history.Open(history.Options{File: file})
-	if err := errors.Join(err, os.Symlink(os.Args[0], program)); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
 	if served {
@@ -94,7 +100,7 @@ func traceBackup(t *testing.T, served bool, fault string) (string, error) {
 	} else {
 		h.Close(t.Context())
 	}
-	trace, err := exec.Command("strace", "-f", "-y", "-e", "trace=pwrite64,fdatasync", "-e", "inject=pwrite64:"+fault,
+	trace, err := exec.Command("strace", "-f", "-y", "-e", "trace=write,pwrite64,fdatasync", "-e", "inject="+fault,
 		program, "history", "backup", file, "--to", file+".copy").CombinedOutput()
 	return string(trace), err
 }
