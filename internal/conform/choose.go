@@ -86,7 +86,8 @@ func (t *ClientT) awaitMenu() {
 		fresh := t.Screen()[t.typedAt:]
 		shown := strings.Contains("\n"+fresh, "\n"+prompt) || t.prefixed && strings.Contains(fresh, prompt) ||
 			t.changed && strings.Contains(fresh, prompt[max(0, len(prompt)-2):])
-		return shown || t.promptless || isUnfinished(t.Screen())
+		silent := t.hasQuestions() && fresh == "" // that is the old prompt, and a question may still come
+		return shown || t.promptless || isUnfinished(t.Screen()) && !silent
 	}
 	t.awaitPrompt(pause, prompts)
 	t.prefixed = t.prefixed || !prompts()
@@ -98,7 +99,7 @@ func (t *ClientT) awaitMenu() {
 // a whole line counts too: a choice that is typed too early would become a reply.
 func (t *ClientT) prompt() string {
 	menu := t.firstMenu
-	if asker, ok := t.rig.Program.(rig.Asker); ok && asker.Asks() {
+	if t.hasQuestions() {
 		menu = strings.TrimRight(menu, "\n")
 	}
 	return menu[strings.LastIndexByte(menu, '\n')+1:]
@@ -119,8 +120,10 @@ func (t *ClientT) awaitStart() {
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
 // stays false for long.
 func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
-	if t.awaitQuiet(quiet); !prompts() {
-		t.Await(hesitation, prompts)
+	t.awaitQuiet(quiet)
+	// It looks again after each pause, because half of any line looks like a prompt.
+	for end := t.Clock() + hesitation; !prompts() && t.Clock() < end && !t.rig.HasEnded(); {
+		t.Await(end-t.Clock(), prompts)
 		t.awaitQuiet(quiet)
 	}
 }
@@ -153,16 +156,37 @@ func (t *ClientT) awaitRead() {
 	t.deaf = t.deaf && t.hasUnread()
 }
 
+func (t *ClientT) hasQuestions() bool {
+	asker, ok := t.rig.Program.(rig.Asker)
+	return ok && asker.Asks()
+}
+
+// Confirm replies if the last choice has led to a question. No question gets its reply while a check
+// waits for a [Peer].
+func (t *ClientT) Confirm() {
+	if t.hasQuestions() {
+		t.awaitQuestion()
+	}
+}
+
 // reply answers a question that the program asks only sometimes.
 func (t *ClientT) reply() {
-	if asker, ok := t.rig.Program.(rig.Asker); ok {
-		if keys, asked := asker.Reply(t.Screen()[t.typedAt:]); asked {
-			t.Let(4 * pause) // getch() drops what was typed before it, and comes after the question
-			early := t.rig.Last == ""
-			if t.enter(keys); early {
-				t.rig.Last = "" // the first menu is still to come
-			}
-		}
+	asker, ok := t.rig.Program.(rig.Asker)
+	if !ok {
+		return
+	}
+	keys, asked := asker.Reply(t.Screen()[t.typedAt:])
+	if !asked {
+		return
+	}
+	t.Let(4 * pause) // getch() drops what was typed before it, and comes after the question
+	fresh := t.Screen()[t.typedAt:]
+	if _, asked = asker.Reply(fresh); !asked && isUnfinished(fresh) {
+		return // another prompt: a line editor had only drawn the answered question again
+	}
+	early := t.rig.Last == ""
+	if t.enter(keys); early {
+		t.rig.Last = "" // the first menu is still to come
 	}
 }
 

@@ -174,6 +174,7 @@ const maxLast = 10
 // lastWords waits until the program has closed the connection, or sends nothing more.
 // client-disconnect judges both. Here the commands get answers, for which it may wait.
 func lastWords(t *conform.ClientT, p *conform.Peer) (said string) {
+	t.Confirm()
 	for range maxLast {
 		line, ok := afterQueries(t, p, t.Timeout(), "")
 		if !ok {

@@ -20,18 +20,28 @@ def ask(question):
         return b"".join(iter(lambda: os.read(0, 1), b"\r")).decode()
     return input(question + ("\n" if "lines" in habits else " "))
 def pause():
-    time.sleep(0.2)
+    if "halves" in habits:
+        time.sleep(0.2)
+        print("Done", end="", flush=True)
+        time.sleep(0.005)
+        print()
+    time.sleep(0.9 if "silently" in habits else 0.2)
     print("Press any key")
     if "getch" in habits:
         time.sleep(0.01)
         termios.tcflush(0, termios.TCIFLUSH)
     input()
+    if "redraws" in habits:
+        print("Press any key")
+        time.sleep(0.01)
 def listen():
     for line in server.makefile():
         print(line)
 def tell(command):
     server.sendall(command.encode("utf-8-sig" if "boms" in habits else "utf-8") + b"\n")
-    if "async" not in habits:
+    if "silently" in habits:
+        server.recv(100)
+    elif "async" not in habits:
         print(server.recv(100))
 if "igncr" in habits:
     os.system("stty igncr")
@@ -54,6 +64,8 @@ while True:
         print(choice)
         time.sleep(0.1)
         termios.tcflush(0, termios.TCIFLUSH)
+    if choice in ("9", ""):
+        sys.exit(pause())
     if choice == "3":
         tell("login " + ask("Name:"))
     if choice != "1":
@@ -80,6 +92,7 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 	t.Parallel()
 	text := `connect = ["1{noenter}"]
 		login = ["3{noenter}", "{name}"]
+		quit = ["9"]
 		questions = ["Press any key", ""]`
 	if habits != "keys" {
 		text = strings.ReplaceAll(text, "{noenter}", "")
@@ -100,10 +113,12 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 
 // A question that comes late must not get the next choice as its reply.
 func TestChoiceWaitsForAQuestion(t *testing.T) {
-	for _, habits := range []string{"pauses lines", "pauses welcomes", "pauses getch"} {
-		t.Run(habits, func(t *testing.T) { wantPassed(t, checkConsole(t, habits, "client-login")) })
+	for _, habit := range []string{"lines", "welcomes", "getch", "silently", "redraws", "halves"} {
+		t.Run(habit, func(t *testing.T) { wantPassed(t, checkConsole(t, "pauses "+habit, "client-login")) })
 	}
 }
+
+func TestQuestionBeforeTheEnd(t *testing.T) { wantPassed(t, checkConsole(t, "", "client-quit")) }
 
 // The program shows what was typed long before it asks, and drops what is typed in between.
 func TestEchoIsNoQuestion(t *testing.T) { wantPassed(t, checkConsole(t, "echoes", "client-login")) }
