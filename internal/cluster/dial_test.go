@@ -12,12 +12,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"
 
 	"parley/internal/cluster"
+	"parley/proto"
 	"parley/internal/hub"
 )
 
@@ -118,6 +120,29 @@ func TestFollowEndsWithItsConnection(t *testing.T) {
 	case <-entries:
 	case <-time.After(20 * time.Second):
 		t.Error("it goes on as if nothing were lost")
+	}
+}
+
+// All senders of the node would wait until that replica has caught up.
+func TestReplicaThatIsBehindIsNotFollowed(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1}
+	var dials atomic.Int32
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		if err == nil && dials.Add(1) == 2 {
+			cluster.FallBehind(conn)
+		}
+		return conn, err
+	}
+	one := open(t, nats, opts)
+	a := join(t, one)
+	a.says("before")
+	one.Interrupt()
+	eventually(t, "the node has joined again", func() bool { return dials.Load() > 1 && one.Partitioned() == nil })
+	a.says("after")
+	if got := history(t, one, proto.Page{N: 10}); dials.Load() != 2 || strings.Count(got, "before") != 1 || !strings.Contains(got, "after") {
+		t.Errorf("after %d connections, got %q", dials.Load(), got)
 	}
 }
 

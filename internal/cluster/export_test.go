@@ -200,3 +200,22 @@ func Servers(ctx context.Context, urls string) ([]string, error) {
 
 // TryInject appends an empty block, with all repeats.
 func (r *Room) TryInject() { _, _ = r.current().append(Messages, Entry{}) }
+
+// behind is a stream whose first consumer gets nothing, like one on a replica that is catching up.
+type behind struct {
+	jetstream.Stream
+	consumers int
+}
+
+func (s *behind) CreateConsumer(ctx context.Context, config jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+	if s.consumers++; s.consumers == 1 {
+		config.FilterSubject = "nothing"
+	}
+	return s.Stream.CreateConsumer(ctx, config)
+}
+
+// FallBehind makes the log of messages such a stream, on a connection that is not in use yet.
+func FallBehind(conn NATS) {
+	n := conn.(*remote)
+	n.streams[Messages] = &behind{Stream: n.streams[Messages]}
+}
