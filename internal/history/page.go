@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -76,7 +77,8 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	case since && after+1 < oldest && !complete:
 		older, err = h.archive.After(ctx, after, p.N)
 		older = slices.DeleteFunc(older, func(m Message) bool { return m.Stamp.ID >= min(before, oldest) })
-		lost = h.archive.Lost(ctx) // asked last: what was dropped meanwhile counts
+		lost = h.archive.Lost(ctx)   // asked last: what was dropped meanwhile counts
+		err = cmp.Or(err, ctx.Err()) // a timeout is no gap
 	}
 	if err != nil {
 		return dst, err

@@ -332,6 +332,25 @@ func (b *brittle) Before(context.Context, int64, int) ([]history.Message, error)
 func (b *brittle) After(context.Context, int64, int) ([]history.Message, error) { return nil, b.fail() }
 func (b *brittle) Lost(context.Context) int64                                   { return 0 }
 
+// slow is an archive that cannot tell in time what it has lost.
+type slow struct{ brittle }
+
+func (*slow) Lost(ctx context.Context) int64 {
+	<-ctx.Done()
+	return proto.MaxID
+}
+
+// Rules: X-7
+func TestTimeoutIsNoGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := history.New(&slow{brittle{func() error { return nil }}}, 10, 0, slog.New(slog.DiscardHandler))
+		h.Skip(100)
+		if got, err := h.Page(t.Context(), nil, proto.Page{Range: proto.Since, ID: 1, N: 1}, h.Newest()); err == nil {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 // The log says once that the history cannot be read, and once that it can be again. A
 // query that its client has canceled says neither.
 func TestFailureIsLoggedOnce(t *testing.T) {
