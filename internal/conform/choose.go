@@ -169,19 +169,33 @@ func (t *ClientT) Confirm() {
 	}
 }
 
+// question returns the keys for a question that no prompt has followed. A thread that reads from
+// the server may have printed some lines behind it.
+func (t *ClientT) question() (keys string, asked bool) {
+	asker, ok := t.rig.Program.(rig.Asker)
+	if !ok || !asker.Asks() {
+		return "", false
+	}
+	const most = 1000 // bytes; this runs after each output, which may be one endless line
+	screen := t.Screen()
+	fresh := screen[max(t.typedAt, len(screen)-most):]
+	for _, line := range slices.Backward(slices.Collect(strings.Lines(fresh))) {
+		prompts := strings.TrimSpace(line) != "" && (isUnfinished(line) || strings.Contains(line, t.prompt()))
+		if keys, asked = asker.Reply(line); asked || prompts {
+			break
+		}
+	}
+	return keys, asked
+}
+
 // reply answers a question that the program asks only sometimes.
 func (t *ClientT) reply() {
-	asker, ok := t.rig.Program.(rig.Asker)
-	if !ok {
-		return
-	}
-	keys, asked := asker.Reply(t.Screen()[t.typedAt:])
+	keys, asked := t.question()
 	if !asked {
 		return
 	}
 	t.Let(4 * pause) // getch() drops what was typed before it, and comes after the question
-	fresh := t.Screen()[t.typedAt:]
-	if _, asked = asker.Reply(fresh); !asked && isUnfinished(fresh) {
+	if _, asked = t.question(); !asked && isUnfinished(t.Screen()) {
 		return // another prompt: a line editor had only drawn the answered question again
 	}
 	early := t.rig.Last == ""

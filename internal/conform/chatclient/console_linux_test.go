@@ -26,7 +26,7 @@ def pause():
         time.sleep(0.005)
         print()
     time.sleep(0.9 if "silently" in habits else 0.2)
-    print("Press any key")
+    print("Press any key" + ("\nmodeok" if "thread" in habits else ""))
     if "getch" in habits:
         time.sleep(0.01)
         termios.tcflush(0, termios.TCIFLUSH)
@@ -113,7 +113,7 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 
 // A question that comes late must not get the next choice as its reply.
 func TestChoiceWaitsForAQuestion(t *testing.T) {
-	for _, habit := range []string{"lines", "welcomes", "getch", "silently", "redraws", "halves"} {
+	for _, habit := range []string{"lines", "welcomes", "getch", "silently", "redraws", "halves", "thread"} {
 		t.Run(habit, func(t *testing.T) { wantPassed(t, checkConsole(t, "pauses "+habit, "client-login")) })
 	}
 }

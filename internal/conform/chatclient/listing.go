@@ -94,7 +94,9 @@ func longLine(t *conform.ClientT) {
 		p.SendParts(string(part)) // each has its own timeout
 	}
 	isBack := func() bool {
-		return t.ByHand() || p.IsEnded() || len(t.Screen()) > from && strings.HasSuffix(t.Screen(), prompt)
+		screen := t.Screen()
+		end := screen[max(from, len(screen)-1000):] // a thread that reads prints after the prompt
+		return t.ByHand() || p.IsEnded() || end != "" && strings.HasSuffix(screen, prompt) || strings.Contains(end, last)
 	}
 	for range slowness {
 		if t.Await(t.Timeout(), isBack) {

@@ -142,4 +142,4 @@ func (p *program) Keys(action string, args ...string) (keys string, ok bool) {
 
 func (p *program) Asks() bool { return len(p.keys[questions]) > 0 }
 
-func (p *program) Reply(shown string) (keys string, ok bool) { return p.keys.reply(shown) }
+func (p *program) Reply(line string) (keys string, ok bool) { return p.keys.reply(line) }

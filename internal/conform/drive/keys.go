@@ -127,13 +127,10 @@ func (k Keys) AsksForPort() bool {
 	return strings.Contains(strings.Join(slices.Concat(k["start"], k["connect"]), "\n"), "{port}")
 }
 
-// reply returns the keys for the question in the last line of shown, if there is one.
-func (k Keys) reply(shown string) (keys string, ok bool) {
-	const most = 1000 // bytes; this runs after each output, which may be one endless line
-	shown = strings.TrimSpace(shown[max(0, len(shown)-most):])
-	last := shown[strings.LastIndexByte(shown, '\n')+1:]
+// reply returns the keys for the question in a line, if there is one.
+func (k Keys) reply(line string) (keys string, ok bool) {
 	for pair := range slices.Chunk(k[questions], 2) {
-		if strings.Contains(last, strings.TrimSpace(pair[0])) {
+		if strings.Contains(line, strings.TrimSpace(pair[0])) {
 			return pair[1] + "\n", true
 		}
 	}

@@ -51,8 +51,8 @@ type Asker interface {
 	Program
 	// Asks reports whether it has any such question.
 	Asks() bool
-	// Reply returns the keys for a question at the end of shown. ok is false if there is none.
-	Reply(shown string) (keys string, ok bool)
+	// Reply returns the keys for a question in a line of the screen. ok is false if there is none.
+	Reply(line string) (keys string, ok bool)
 }
 
 // Rig is one running program with the listener to which it connects. It belongs to one
