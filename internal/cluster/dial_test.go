@@ -19,8 +19,8 @@ import (
 	natsserver "github.com/nats-io/nats-server/v2/server"
 
 	"parley/internal/cluster"
-	"parley/proto"
 	"parley/internal/hub"
+	"parley/proto"
 )
 
 // TestNATSTakesNothing sends more than the kernel buffers to a NATS that has stopped reading. The
