@@ -120,9 +120,14 @@ func (t *ClientT) awaitStart() {
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
 // stays false for long.
 func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
+	ready := func() bool {
+		shown := prompts()
+		_, asked := t.question() // it may have come just now
+		return shown && !asked
+	}
 	t.awaitQuiet(quiet)
 	// It looks again after each pause, because half of any line looks like a prompt.
-	for end := t.Clock() + hesitation; !prompts() && t.Clock() < end && !t.rig.HasEnded(); {
+	for end := t.Clock() + hesitation; !ready() && t.Clock() < end && !t.rig.HasEnded(); {
 		t.Await(end-t.Clock(), prompts)
 		t.awaitQuiet(quiet)
 	}
@@ -169,8 +174,9 @@ func (t *ClientT) Confirm() {
 	}
 }
 
-// question returns the keys for a question that no prompt has followed. A thread that reads from
-// the server may have printed some lines behind it.
+// question returns the keys for a question that the menu's prompt has not followed. Its own prompt
+// may have, or lines of a thread that reads. A question that has just been answered counts only in the
+// last line, because line editors draw it once more.
 func (t *ClientT) question() (keys string, asked bool) {
 	asker, ok := t.rig.Program.(rig.Asker)
 	if !ok || !asker.Asks() {
@@ -178,14 +184,16 @@ func (t *ClientT) question() (keys string, asked bool) {
 	}
 	const most = 1000 // bytes; this runs after each output, which may be one endless line
 	screen := t.Screen()
-	fresh := screen[max(t.typedAt, len(screen)-most):]
-	for _, line := range slices.Backward(slices.Collect(strings.Lines(fresh))) {
-		prompts := strings.TrimSpace(line) != "" && (isUnfinished(line) || strings.Contains(line, t.prompt()))
-		if keys, asked = asker.Reply(line); asked || prompts {
+	lines := strings.Split(strings.TrimSpace(screen[max(t.typedAt, len(screen)-most):]), "\n")
+	for i, line := range slices.Backward(lines) {
+		if keys, asked = asker.Reply(line); asked {
+			return keys, i == len(lines)-1 || keys != t.replied
+		}
+		if strings.Contains(line, strings.TrimSpace(t.prompt())) {
 			break
 		}
 	}
-	return keys, asked
+	return "", false
 }
 
 // reply answers a question that the program asks only sometimes.
@@ -195,19 +203,20 @@ func (t *ClientT) reply() {
 		return
 	}
 	t.Let(4 * pause) // getch() drops what was typed before it, and comes after the question
-	if _, asked = t.question(); !asked && isUnfinished(t.Screen()) {
-		return // another prompt: a line editor had only drawn the answered question again
+	if _, asked = t.question(); !asked && keys == t.replied {
+		return
 	}
 	early := t.rig.Last == ""
 	if t.enter(keys); early {
 		t.rig.Last = "" // the first menu is still to come
 	}
+	t.replied = keys
 }
 
 func (t *ClientT) enter(keys string) {
 	keys = strings.TrimSuffix(keys, rig.NoEnter+"\n")
 	t.acted(Quote(keys) + " was typed")
-	t.typed, t.typedAt = keys, len(t.Screen())
+	t.typed, t.typedAt, t.replied = keys, len(t.Screen()), ""
 	t.log.Add("program", record.Typed, keys)
 	err := t.rig.Type(keys)
 	t.stopIfInterrupted()

@@ -25,6 +25,7 @@ type ClientT struct {
 	firstMenu string // its screen before the first key
 	typed     string // the last keys
 	typedAt   int    // the length of its screen at the last key
+	replied   string // the last keys, if they were the reply to a question
 	// deaf says that it has left a line unread for the whole timeout.
 	deaf bool
 	// promptless says that its prompt has failed to come. To wait before each choice would take minutes.

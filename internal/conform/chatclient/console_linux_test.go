@@ -30,10 +30,14 @@ def pause():
     if "getch" in habits:
         time.sleep(0.01)
         termios.tcflush(0, termios.TCIFLUSH)
-    input()
+    if "arrow" in habits:
+        time.sleep(0.02)
+    input("> " if "arrow" in habits else "")
     if "redraws" in habits:
         print("Press any key")
         time.sleep(0.01)
+        print("Back to the menu")
+        time.sleep(0.3)
 def listen():
     for line in server.makefile():
         print(line)
@@ -113,7 +117,7 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 
 // A question that comes late must not get the next choice as its reply.
 func TestChoiceWaitsForAQuestion(t *testing.T) {
-	for _, habit := range []string{"lines", "welcomes", "getch", "silently", "redraws", "halves", "thread"} {
+	for _, habit := range []string{"lines", "welcomes", "getch", "silently", "redraws", "halves", "thread", "arrow"} {
 		t.Run(habit, func(t *testing.T) { wantPassed(t, checkConsole(t, "pauses "+habit, "client-login")) })
 	}
 }
