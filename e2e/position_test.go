@@ -133,7 +133,7 @@ func TestSlowDrag(t *testing.T) {
 func TestHeldBarSkipsNothing(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	tb := s.open(1280, 800)
-	tb.fallBehind(s.dial())
+	tb.fallBehind(s.dial(), 0)
 	tb.run(`box.dispatchEvent(new PointerEvent("pointerdown", { clientY: 700 })); box.scrollTop = box.scrollHeight`)
 	tb.do(twoFrames)
 	tb.run(`dispatchEvent(new PointerEvent("pointerup", { clientY: 700 }))`)
@@ -442,15 +442,7 @@ func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := serve(t, "--spam-rate", "0")
 			tb, c := s.open(1400, int64(test.height)), s.dial()
-			c.lines(0, 400)
-			tb.waitText("line 399")
-			tb.run(`document.querySelector("#log").scrollTop = 0`)
-			tb.wait(`!document.querySelector("#latest").hidden`)
-			for range test.invisible {
-				c.request("msg \u200e", "msgok")
-			}
-			c.lines(400+test.invisible, 2000)
-			tb.waitUnread(1600)
+			tb.fallBehind(c, test.invisible)
 			tb.run(`document.querySelector("#log").lastElementChild.scrollIntoView()`)
 			tb.waitText("line 1100")
 			tb.do(twoFrames)
@@ -459,14 +451,4 @@ func TestEndOfDrawnPartIsNotTheEnd(t *testing.T) {
 			}
 		})
 	}
-}
-
-// waitUnread waits until the log counts n new messages. On a busy machine, all of them take longer than one wait.
-func (tb *tab) waitUnread(n int) {
-	tb.t.Helper()
-	const text = `document.querySelector("#latest").textContent`
-	for some := 200; some < n; some += 200 {
-		tb.wait(fmt.Sprintf(`parseInt(%s) >= %d`, text, some))
-	}
-	tb.wait(fmt.Sprintf(`%s.startsWith("%d new")`, text, n))
 }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -55,7 +56,7 @@ func TestDragToTheEndWithoutConnection(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")
 	c, n := s.dial(), s.proxy()
 	tb := s.open(1280, 800)
-	tb.fallBehind(c)
+	tb.fallBehind(c, 0)
 	n.block(true)
 	n.disconnect()
 	tb.wait(`document.body.dataset.state !== "anonymous"`)
@@ -148,12 +149,20 @@ func TestTurnWithinALongMessage(t *testing.T) {
 }
 
 // fallBehind leaves the reader at the top of the log, named box, with more unread messages than it draws.
-func (tb *tab) fallBehind(c *client) {
+// The first of the new messages can be invisible.
+func (tb *tab) fallBehind(c *client, invisible int) {
 	tb.t.Helper()
 	c.lines(0, 400)
 	tb.waitText("line 399")
 	tb.run(`window.box = document.querySelector("#log"); box.scrollTop = 0`)
 	tb.wait(`!document.querySelector("#latest").hidden`)
-	c.lines(400, 2000)
-	tb.waitUnread(1600)
+	for n := 1; n <= 1600; n++ {
+		text := fmt.Sprint("line ", 399+n)
+		if n <= invisible {
+			text = "\u200e"
+		}
+		if c.request("msg "+text, "msgok"); n%200 == 0 { // on a busy machine, all of them take longer than one wait
+			tb.wait(fmt.Sprintf(`document.querySelector("#latest").textContent.startsWith("%d new")`, n))
+		}
+	}
 }
