@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -250,6 +251,18 @@ func (t *ServerT) report(result *Result) {
 	if ending != "" && t.run.alone && !t.used && (result.Cause == "" || result.Cause == noMoreClients) {
 		result.Cause = wholeProgram(ending)
 	}
+}
+
+// Skip is [T.Skip], but gives the end of a started program as the reason. A check sees only that a
+// line is missing, and would name another check, which may pass.
+func (t *ServerT) Skip(format string, args ...any) {
+	if slices.ContainsFunc(t.peers, (*Peer).IsEnded) {
+		t.run.host.mayEnd()
+		if start, ending := t.run.host.look(); start == t.start && ending != "" {
+			t.T.Skip("%v: %s", errReplaced, ending)
+		}
+	}
+	t.T.Skip(format, args...)
 }
 
 // Survives fails a check that runs alone if a started program ends within a moment. While a runtime

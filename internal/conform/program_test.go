@@ -441,3 +441,23 @@ func TestEndDuringTheProbe(t *testing.T) {
 		t.Errorf("%q", report.Died)
 	}
 }
+
+// A skipped check usually names another one as the cause. That one may pass if the cause is a crash.
+func TestSkipNamesACrash(t *testing.T) {
+	const usual = "it requires an answer: see another"
+	for ends, want := range map[bool]string{
+		false: usual,
+		true:  "the server program ended while the check ran: exit status 0",
+	} {
+		program := newFake(t, func(net.Conn) bool { return ends })
+		c := check("skips", func(t *conform.ServerT) {
+			t.Dial("alice").Line(t.Timeout())
+			t.Skip(usual)
+		})
+		c.Phase = conform.Alone
+		report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, c)
+		if r := report.Results[0]; r.Status != conform.Skipped || r.Message != want {
+			t.Errorf("%s: %s; want it skipped: %s", r.Status, r.Message, want)
+		}
+	}
+}
