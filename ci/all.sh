@@ -31,8 +31,7 @@ step() {
 	case $1 in
 	fuzz) ci/fuzz.sh "${FUZZSMOKE:-2s}" ;;
 	sim) ci/sim.sh 30s ;;
-	# -race also checks unsafe pointers, which nearly doubles the cost of SQLite's translated C.
-	race) ci/gotest.sh race -race -gcflags=modernc.org/...=-d=checkptr=0 ./... ;;
+	race) ci/gotest.sh race -race ./... ;;
 	plain) ci/gotest.sh plain -short -shuffle=on $(go list ./... | grep -Ev '/(cmd|conform|course|grade|progress)(/|$)') ;;
 	*) "ci/$1.sh" ;;
 	esac

@@ -8,6 +8,9 @@ shift
 
 "$root/ci/tool.sh" gotestsum gotest.tools/gotestsum "$GOTESTSUM_VERSION"
 mkdir -p "$root/build"
+# SQLite's translated C has its data outside Go's heap, where the race detector does not look. With the
+# detector's calls, it is only several times slower. The second flag keeps them in the driver, which is ordinary Go.
+[ "$1" != -race ] || set -- -gcflags=modernc.org/...=-race=false -gcflags=modernc.org/sqlite=-d=checkptr=0 "$@"
 export GORACE=atexit_sleep_ms=0 # tests start hundreds of programs, and each would take a second to end
 # Most tests wait for timeouts of the protocol, so more packages run than there are processors.
 exec "$root/bin/gotestsum" --format-hide-empty-pkg --jsonfile "$root/build/$name.json" -- -p $(($(getconf _NPROCESSORS_ONLN) + 3)) -vet=off -count=1 -timeout 40m "$@"

@@ -28,8 +28,8 @@ func buildAndRun(m *testing.M) int {
 	binaries = dir
 	nodes := []string{"build", "-o", dir, "./cmd/parley"}
 	if raceDetector() {
-		// To find races in the nodes. With the flags of ci/all.sh, SQLite is compiled only once.
-		nodes = slices.Insert(nodes, 1, "-race", "-gcflags=modernc.org/...=-d=checkptr=0")
+		// To find races in the nodes. With the flags of ci/gotest.sh, SQLite is compiled only once.
+		nodes = slices.Insert(nodes, 1, "-race", "-gcflags=modernc.org/...=-race=false", "-gcflags=modernc.org/sqlite=-d=checkptr=0")
 	}
 	for _, args := range [][]string{nodes, {"build", "-o", dir, "github.com/nats-io/nats-server/v2"}} {
 		build := exec.Command("go", args...)
