@@ -11,7 +11,9 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"parley/internal/history"
 )
@@ -22,16 +24,9 @@ import (
 //
 // Rules: X-4
 func TestEveryAnswerIsAfterASync(t *testing.T) {
-	strace, err := exec.LookPath("strace")
-	if err != nil {
-		t.Skip("there is no strace")
-	}
 	dir := t.TempDir()
-	program, trace, addrs := filepath.Join(dir, "parley"), filepath.Join(dir, "trace"), filepath.Join(dir, "addrs")
-	if err := os.Symlink(os.Args[0], program); err != nil { // its name makes it the program: see TestMain
-		t.Fatal(err)
-	}
-	server := exec.CommandContext(t.Context(), strace, "-f", "-y", "-s", "16", "-e", "trace=fsync,fdatasync,write,writev,sendto,sendmsg", "-o", trace,
+	program, trace, addrs := traceable(t), filepath.Join(dir, "trace"), filepath.Join(dir, "addrs")
+	server := exec.CommandContext(t.Context(), "strace", "-f", "-y", "-s", "16", "-e", "trace=fsync,fdatasync,write,writev,sendto,sendmsg", "-o", trace,
 		program, "serve", "--listen", "127.0.0.1:0", "--sum", "off", "--web", "off", "--spam-rate", "0", "--log-level", "error",
 		"--history", filepath.Join(dir, "said.db"), "--addr-file", addrs)
 	server.Stderr = t.Output()
@@ -44,7 +39,7 @@ func TestEveryAnswerIsAfterASync(t *testing.T) {
 	}
 	if _, err := bufio.NewReader(greeting).ReadString('\n'); err != nil {
 		_ = server.Wait()
-		t.Skip("strace may not look at programs here: ", err)
+		t.Fatal(err)
 	}
 	const messages = 50
 	sayOneByOne(t, chatAddress(t, addrs), messages)
@@ -80,15 +75,48 @@ func TestBackupToAFullDisk(t *testing.T) {
 	}
 }
 
-// traceBackup returns the output and the system calls of a backup. strace injects fault into them.
-func traceBackup(t *testing.T, served bool, fault string) (string, error) {
+// A network drive can hang in close(2), for which SQLite usually takes a lock of the whole process.
+func TestBackupHangsInClose(t *testing.T) {
+	program := traceable(t)
+	backup, _ := emptyHistory(t)
+	trace, tracer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer trace.Close()
+	defer tracer.Close()
+	server, address := startServerWith(t, func(server *exec.Cmd) {
+		args := []string{"-f", "-P", backup, "-e", "trace=close", "-e", "signal=none", "-e", "inject=close:delay_enter=60s", program}
+		*server = *exec.Command("strace", append(args, server.Args[1:]...)...)
+		server.Stderr, server.SysProcAttr = tracer, &syscall.SysProcAttr{Setpgid: true}
+	}, "--history", backup+".live", "--history-backup", backup, "--log-level", "error")
+	defer server.Wait()
+	defer syscall.Kill(-server.Process.Pid, syscall.SIGKILL)
+	trace.SetDeadline(time.Now().Add(patience))
+	if text, err := bufio.NewReader(trace).ReadString('('); !strings.HasSuffix(text, "close(") {
+		t.Fatal(text, err)
+	}
+	sayOneByOne(t, address, 3)
+}
+
+// traceable returns a name by which strace can start the program.
+func traceable(t *testing.T) string {
 	if err := exec.Command("strace", "true").Run(); err != nil {
 		t.Skip("strace does not work here: ", err)
 	}
 	program := filepath.Join(t.TempDir(), "parley")
+	if err := os.Symlink(os.Args[0], program); err != nil { // its name makes it the program: see TestMain
+		t.Fatal(err)
+	}
+	return program
+}
+
+// traceBackup returns the output and the system calls of a backup. strace injects fault into them.
+func traceBackup(t *testing.T, served bool, fault string) (string, error) {
+	program := traceable(t)
 	file, db := emptyHistory(t)
 	_, err := db.Exec("CREATE TABLE padding AS SELECT zeroblob(1 << 19); DROP TABLE padding") // free pages for several parts
-	if err := errors.Join(err, db.Close(), os.Symlink(os.Args[0], program)); err != nil {
+	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
 	h, err := history.Open(history.Options{File: file})

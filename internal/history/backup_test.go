@@ -309,3 +309,16 @@ func TestBackupIsOneSnapshot(t *testing.T) {
 		t.Errorf("the copy has %d messages, and next to it are %v", n, left)
 	}
 }
+
+// A mounted cloud drive changes the time of a file while it is open.
+func TestBackupWhoseTimeChanges(t *testing.T) {
+	file, backup := stored(t, "one"), newFile(t)
+	touch := func() {
+		drafts, _ := filepath.Glob(backup + ".unfinished-*")
+		for _, draft := range drafts {
+			os.Chtimes(draft, time.Time{}, time.Now())
+		}
+	}
+	_, err := history.Backup(watched{t.Context(), touch}, file, backup)
+	must(t, err)
+}

@@ -29,7 +29,7 @@ func copyChecked(ctx context.Context, to *os.File, from string) (messages int64,
 		return 0, err
 	}
 	var found string
-	err = readOnly(to.Name(), func(f *file) error {
+	err = readWith(to.Name(), immutable(), func(f *file) error {
 		const check = "SELECT integrity_check, (SELECT count(*) FROM message) FROM pragma_integrity_check"
 		return f.read.QueryRowContext(ctx, check).Scan(&found, &messages)
 	})
@@ -135,6 +135,8 @@ func (f *file) copyTo(ctx context.Context, to io.Writer) error {
 // guardLog returns why a copy of the file name must end, or nil when ctx ends. All changes pile up
 // in the log during a copy, about 60 KB for a short message. The copy sets progress after each page.
 func guardLog(ctx context.Context, name string, progress *atomic.Bool) error {
+	const lastRoom = 2 << 20
+	isRescue := logSize(name) <= logLimit && !hasRoom(name, lastRoom) // the disk was full without any copy
 	for before, idle := logSize(name), time.Duration(0); ; idle += answerTime {
 		select {
 		case <-ctx.Done():
@@ -144,12 +146,14 @@ func guardLog(ctx context.Context, name string, progress *atomic.Bool) error {
 		if progress.Swap(false) {
 			idle = 0
 		}
-		switch {
-		case logSize(name)-before <= logLimit: // the copy is not to blame, and may be the rescue from a full disk
-		case idle >= lockTime:
+		size := logSize(name)
+		before = min(before, size)
+		switch grown := size - before; {
+		case grown > logLimit && idle >= lockTime:
 			return fmt.Errorf("the copy stood still for %v while the -wal file grew: check the disks, and try again", lockTime)
-		case !hasRoom(name, spareRoom):
-			return errors.New("the -wal file would have filled its disk during the copy: free some room, or copy to a faster disk")
+		case grown == 0 || isRescue:
+		case size > logLimit && !hasRoom(name, spareRoom), !hasRoom(name, lastRoom):
+			return errors.New("the -wal file would have filled its disk during the copy: free some room, or stop the server first")
 		}
 	}
 }

@@ -160,7 +160,9 @@ func TestCopyThatHangs(t *testing.T) {
 		"long":   {"60m", 10, time.Minute, "stood still"},
 		"tight":  {"30m", 12, 5 * time.Second, "would have filled"},
 		"short":  {"60m", 10, 20 * time.Second, "<nil>"},
-		"rescue": {"6m", 1, time.Minute, "<nil>"},
+		"small":  {"6m", 1, time.Minute, "<nil>"},
+		"last":   {"5m", 2, 5 * time.Second, "would have filled"},
+		"rescue": {"2m", 0, time.Minute, "<nil>"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onSmallDisk(t, func(t *testing.T, file string) {
@@ -181,4 +183,18 @@ func TestCopyThatHangs(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A container may get only the file, and only to read it. A backup would lack all that is in the log.
+func TestReadOnlyMountIsAnotherName(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		open(t, history.Options{File: file}).say("only in the log").Stored()
+		mounted := file + ".mounted"
+		must(t, os.WriteFile(mounted, nil, 0o600))
+		must(t, syscall.Mount(file, mounted, "", syscall.MS_BIND, ""))
+		must(t, syscall.Mount("", mounted, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+		if _, err := history.Backup(t.Context(), mounted, newFile(t)); !strings.Contains(fmt.Sprint(err), "by another name") {
+			t.Error(err)
+		}
+	})
 }

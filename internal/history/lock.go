@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"time"
 )
 
@@ -94,7 +95,7 @@ func isHeld(name, part string) bool {
 		return false
 	}
 	target, _ := realName(name) // the log may be there without the file
-	file, err := os.OpenFile(cmp.Or(target, name)+part, os.O_RDWR, 0)
+	file, err := os.OpenFile(cmp.Or(target, name)+part, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would block
 	if err != nil {
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -28,11 +29,22 @@ func readOnly(name string, do func(*file) error) error {
 	}
 	// SQLite would create its log even to read, and the server might not be allowed to use that
 	// one. It leaves an immutable file alone, but does not lock it either.
-	err = readWith(name, "mode=ro&immutable=1", do)
+	err = readWith(name, immutable(), do)
 	if after, gone := os.Stat(name); gone == nil && !after.ModTime().Equal(before.ModTime()) {
 		return errors.New("another program began to change it meanwhile: try again")
 	}
 	return err
+}
+
+// immutable returns SQLite's options for a file that nobody changes, and that this program does not
+// have open (see [lock]). The usual VFS of Unix opens and closes files under a lock that each commit
+// needs. So a server would store nothing while the disk of its backups hangs.
+func immutable() string {
+	const options = "mode=ro&immutable=1"
+	if runtime.GOOS == "windows" {
+		return options
+	}
+	return options + "&vfs=unix-none"
 }
 
 // readWith opens a history file with these options of SQLite.
