@@ -251,19 +251,34 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 	}
 }
 
-// A client that repeats sync does not make the server look at its whole outbox each time. That
-// would take minutes here.
+// A client that repeats sync does not make the server look at its whole outbox each time.
 func TestRepeatedSyncIsLinear(t *testing.T) {
 	var o outbox
 	line := []byte("line\n")
 	o.deliver(line, 0)
-	end := time.Now().Add(30 * time.Second)
-	for i := range 500_000 {
+	repeat := func() {
 		o.deliver(line, 1) // a private message to itself
-		if o.hearNoMore(false, nil); time.Now().After(end) {
-			t.Fatalf("only %d times in 30 s", i)
-		}
+		o.hearNoMore(false, nil)
 	}
+	short := Fastest(repeat)
+	for range 100_000 {
+		o.deliver(line, 1)
+	}
+	if long := Fastest(repeat); long > 20*short {
+		t.Errorf("it takes %v with a long outbox, and %v with a short one", long, short)
+	}
+}
+
+// Fastest returns the best of many times for do, and at least a microsecond. Even a busy machine
+// leaves some calls alone.
+func Fastest(do func()) time.Duration {
+	best := time.Hour
+	for range 200 {
+		began := time.Now()
+		do()
+		best = min(best, time.Since(began))
+	}
+	return max(best, time.Microsecond)
 }
 
 // Thousands can send sync before the limit has its turn. Far above it, they get no copies.
