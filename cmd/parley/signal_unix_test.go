@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -24,6 +25,9 @@ import (
 //
 // Rules: P-73
 func TestHangup(t *testing.T) {
+	if signal.Ignored(syscall.SIGHUP) {
+		t.Skip("NOT RUN: SIGHUP is ignored, as under nohup")
+	}
 	file := filepath.Join(t.TempDir(), "said.db")
 	jokes := filepath.Join(t.TempDir(), "jokes")
 	os.WriteFile(jokes, []byte("old"), 0o600)
