@@ -161,8 +161,7 @@ func overlookPadding(t *conform.ServerT, from, to *conform.Peer, got, text strin
 	if found == nil {
 		return ""
 	}
-	padded := regexp.MustCompile(`^((?:priv)?msg \S+ )` + conform.Form(found[1]) + `(.*)` + conform.Form(found[2]) + `$`)
-	read := func(line string) string { return padded.ReplaceAllString(line, "$1$2") }
+	read := unpadded(found[1], found[2])
 	reply := t.Text("fine")
 	from.Send("msg " + reply)
 	to.PassOver(func(line string) bool { return strings.Contains(line, text) })
@@ -173,6 +172,26 @@ func overlookPadding(t *conform.ServerT, from, to *conform.Peer, got, text strin
 		return "it adds a space before or after the text"
 	}
 	return "it adds something to the text: clients take everything after the name's first word for the text"
+}
+
+// unpadded returns a function that removes these additions from the text of a message. It looks only at
+// the ends: in a flood, the time for whole lines would count against the server.
+func unpadded(before, after string) func(line string) string {
+	start := regexp.MustCompile(`^((?:priv)?msg \S+ )` + conform.Form(before))
+	end := regexp.MustCompile(`^(.*)` + conform.Form(after) + `$`)
+	return func(line string) string {
+		head := start.FindStringSubmatch(line)
+		if head == nil {
+			return line
+		}
+		text := line[len(head[0]):]
+		sure := max(0, len(text)-10*len(after)) // its numbers may grow
+		tail := end.FindStringSubmatch(text[sure:])
+		if tail == nil {
+			return line
+		}
+		return head[1] + text[:sure] + tail[1]
+	}
 }
 
 // overlookSpacedName explains a message that begins like "msg User 1 ", "msg Guest 6a78 " or

@@ -58,11 +58,17 @@ func New(who string, conn net.Conn, log *Log) *Conn {
 	return &Conn{Who: who, Delimiter: '\n', conn: conn, log: log, changed: make(chan struct{}, 1)}
 }
 
+type buffer [64 << 10]byte
+
+// buffers saves much garbage, because a run opens a thousand short connections.
+var buffers = sync.Pool{New: func() any { return new(buffer) }}
+
 // Receive reads and records until the connection ends.
 func (c *Conn) Receive() {
-	buf := make([]byte, 64<<10)
+	buf, _ := buffers.Get().(*buffer)
+	defer buffers.Put(buf)
 	for {
-		n, err := c.conn.Read(buf)
+		n, err := c.conn.Read(buf[:])
 		if n > 0 {
 			c.log.Add(c.Who, Received, string(buf[:n]))
 		}

@@ -151,7 +151,11 @@ func (o *outbox) sent(parts []part) {
 }
 
 func join(parts []part) []byte {
-	var data []byte
+	size := 0
+	for _, p := range parts {
+		size += len(p.data)
+	}
+	data := make([]byte, 0, size)
 	for _, p := range parts {
 		data = append(data, p.data...)
 	}
