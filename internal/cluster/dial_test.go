@@ -213,7 +213,7 @@ func TestLogSaysWhyAPartitionLasts(t *testing.T) {
 		case 4:
 			out.Close()
 		}
-		return nil, errors.New("unknown authority")
+		return new(jam), errors.New("unknown authority") // as other tests do, which wrap any result
 	}
 	r, err := cluster.Open(t.Context(), opts)
 	if err != nil {

@@ -115,13 +115,15 @@ func (r *Room) join(ctx context.Context) (*link, error) {
 	return l, nil
 }
 
-func (l *link) begin() (err error) {
+func (l *link) begin() error {
 	r := l.room
 	late := time.AfterFunc(joinTime, func() { l.fail(errors.New("joining takes too long")) })
 	defer late.Stop()
-	if l.nats, err = r.opts.Dial(l.ctx, max(time.Now().UnixMicro(), r.history.Newest()+1)); err != nil {
+	conn, err := r.opts.Dial(l.ctx, max(time.Now().UnixMicro(), r.history.Newest()+1))
+	if err != nil {
 		return err
 	}
+	l.nats = conn
 	if l.measure() != nil || l.attend() != nil || l.rehearse() != nil {
 		return context.Cause(l.ctx)
 	}
