@@ -79,6 +79,7 @@ var connecting = []*conform.Check{
 		Title:      "A new connection gets no earlier messages",
 		Hint:       "Send no old messages. Clients take them for new ones, or for the answer to their first command.",
 		Needs:      []string{"msg-reaches-others"},
+		Phase:      conform.Alone, // other messages would push ours out of a short backlog
 		TestServer: noRepeats,
 	},
 	{

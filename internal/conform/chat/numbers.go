@@ -257,7 +257,7 @@ func spamSecond(t *conform.ServerT) {
 		t.Pause(time.Second + conform.Gap)
 	}
 	t.Note("Bob publishes one message, and nine later. When only the first is a second old, he may publish one more, but not two.")
-	for attempt, ms := range []time.Duration{950, 900, 800, 700} { // a busy machine needs a wider margin
+	for attempt, ms := range []time.Duration{950, 900, 800, 700, 600, 600} { // a busy machine needs a wider margin
 		bob := chatter(t, fmt.Sprintf("bob%d", attempt+1))
 		bob.PassOver(isMessage)
 		lets(t, bob, "early")
@@ -276,6 +276,7 @@ func spamSecond(t *conform.ServerT) {
 		}
 		t.Note("The answers came too late for this test, so it is repeated.")
 	}
+	t.Remark("the answers came too late to tell whether the server counts a whole second")
 }
 
 // letsAll publishes n messages from p at once. The server must accept them.

@@ -91,6 +91,7 @@ var segments = []*conform.Check{
 		Title:      "Ten lines in one segment are ten lines, in order",
 		Hint:       "Handle all complete lines that you have read before you read again.",
 		Needs:      []string{"msg-reaches-others"},
+		Phase:      conform.Alone, // other clients would wake a loop that handles one line in each round
 		TestServer: func(t *conform.ServerT) { inParts(t, ten(t), inOne) },
 	},
 	{

@@ -1,0 +1,119 @@
+package chat_test
+
+import (
+	"fmt"
+	"net"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+	"parley/internal/conform/chat"
+)
+
+// sociable has one login for all clients, and the flaw that its argument names by a check.
+const sociable = `
+import contextlib, select, socket, sys
+flaw, server, unread, last, logged_in = sys.argv[1], socket.create_server(("127.0.0.1", 0)), {}, b"", False
+print("%s:%d" % server.getsockname(), flush=True)
+def send(client, data):
+    with contextlib.suppress(OSError):
+        client.sendall(data)
+while True:
+    for ready in select.select([server, *unread], [], [])[0]:
+        if ready is server:
+            client = server.accept()[0]
+            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            unread[client], logged_in = b"", False
+            send(client, last if flaw == "no-repeats" else b"")
+            continue
+        data = b""
+        with contextlib.suppress(OSError):
+            data = ready.recv(4096)
+        unread[ready] += data
+        if not data:
+            del unread[ready]
+            ready.close()
+    for client in unread:
+        while b"\n" in unread[client]:
+            line, unread[client] = unread[client].split(b"\n", 1)
+            answer = b"supported msg help"
+            if line.startswith(b"msg "):
+                answer, last = b"msgok 1", b"msg ann" + line[3:] + b"\n"
+                for other in unread.keys() - {client}:
+                    send(other, last)
+            elif line.startswith(b"login "):
+                answer, logged_in = b"loginok", True
+            elif line.startswith(b"privmsg "):
+                answer = b"msgok 1" if logged_in else b"msgerr unauthorized"
+            send(client, answer + b"\n")
+            if flaw == "ten-in-one-segment":
+                break
+`
+
+// A check that fails among others is repeated alone. One that passes only among others must never run there.
+func TestOthersHideNoFlaw(t *testing.T) {
+	t.Parallel()
+	noise := &conform.Check{ID: "noise", TestServer: func(t *conform.ServerT) {
+		p := t.Connect("other")
+		for end := t.Clock() + time.Second; t.Clock() < end; p.Line(t.Timeout()) {
+			p.Send("msg " + t.Text("hello"))
+		}
+	}}
+	for id, want := range map[string]conform.Kind{
+		"no-repeats": conform.ExtraLine, "ten-in-one-segment": conform.MissingLine,
+	} {
+		opts := conform.Options{Address: startSociable(t, id), Once: true}
+		checks := slices.DeleteFunc(chat.Checks(), func(c *conform.Check) bool { return c.ID != id })
+		checks[0].Needs = nil
+		report, err := conform.Run(t.Context(), conform.Server, append(checks, noise), opts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := report.Results[0]; r.Status != conform.Failed || r.Kind != want {
+			t.Errorf("%s %s, %s: %s", id, r.Status, r.Kind, r.Message)
+		}
+	}
+}
+
+// The simplest check of private messages passes, because nobody connects during it.
+func TestSharedLoginFails(t *testing.T) {
+	t.Parallel()
+	if r := runAlone(t, "privmsg-only-recipient", conform.Options{Address: startSociable(t, ""), Once: true}); !strings.Contains(r.Cause, "login") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+func startSociable(t *testing.T, flaw string) (address string) {
+	t.Helper()
+	server := exec.CommandContext(t.Context(), "python3", "-c", sociable, flaw)
+	out, _ := server.StdoutPipe()
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Wait() })
+	if _, err := fmt.Fscan(out, &address); err != nil {
+		t.Fatal(err)
+	}
+	return address
+}
+
+// tardyConn delivers an eleventh message in the next second.
+type tardyConn struct{ net.Conn }
+
+func (c tardyConn) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), "eleven") {
+		<-time.After(time.Second)
+	}
+	return c.Conn.Write(p)
+}
+
+func TestUndecidedSecondIsARemark(t *testing.T) {
+	t.Parallel()
+	opts := through(parley(t, block), func(c net.Conn) net.Conn { return tardyConn{c} })
+	if r := runAlone(t, "spam-second", opts); !strings.Contains(r.Message, "too late to tell") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
