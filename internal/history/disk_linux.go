@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"syscall"
 )
 
@@ -42,4 +43,21 @@ func hasRoom(name string, n uint64) bool {
 		free = disk.Bfree
 	}
 	return free*uint64(disk.Frsize) >= n
+}
+
+// mountRisk returns how its mount endangers the file with this real name, or "".
+func mountRisk(name string) string {
+	const mountPoint = 4 // a field, see proc_pid_mountinfo(5)
+	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	escaped := strings.NewReplacer(" ", `\040`, `\`, `\134`).Replace(name)
+	for line := range strings.Lines(string(mounts)) {
+		if fields := strings.Split(line, " "); len(fields) > mountPoint && fields[mountPoint] == escaped {
+			return "a crash leaves the newest messages in a -wal file outside this mount: mount its folder instead"
+		}
+	}
+	const fuse = 0x65735546 // FUSE_SUPER_MAGIC
+	if disk := new(syscall.Statfs_t); syscall.Statfs(name, disk) == nil && disk.Type == fuse {
+		return "FUSE may hide the lock from other programs: open the file only through this mount"
+	}
+	return ""
 }

@@ -12,3 +12,6 @@ func allocate(*os.File, int64, int64) error { return nil }
 
 // hasRoom knows the free room only on Linux.
 func hasRoom(string, uint64) bool { return true }
+
+// mountRisk knows mounts only on Linux.
+func mountRisk(string) string { return "" }

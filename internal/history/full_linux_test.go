@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -195,6 +196,25 @@ func TestReadOnlyMountIsAnotherName(t *testing.T) {
 		must(t, syscall.Mount("", mounted, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
 		if _, err := history.Backup(t.Context(), mounted, newFile(t)); !strings.Contains(fmt.Sprint(err), "by another name") {
 			t.Error(err)
+		}
+	})
+}
+
+// The log would vanish with a container that has only the file.
+func TestWarnsOfAMountedFile(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		mounted := file + " mounted"
+		must(t, os.WriteFile(file, nil, 0o600))
+		must(t, os.WriteFile(mounted, nil, 0o600))
+		must(t, syscall.Mount(file, mounted, "", syscall.MS_BIND, ""))
+		for _, name := range []string{file, mounted} {
+			var log strings.Builder
+			h, err := history.Open(history.Options{File: name, Log: slog.New(slog.NewTextHandler(&log, nil))})
+			must(t, err)
+			h.Close(t.Context())
+			if strings.Contains(log.String(), "mount its folder") != (name == mounted) {
+				t.Errorf("%s: the log is %q", name, &log)
+			}
 		}
 	})
 }

@@ -120,6 +120,9 @@ func Open(opts Options) (*Log, error) {
 	if err := l.file.rehearse(); !isLocked(err) { // or only the first message would find a full disk, or a read-only file
 		l.note(err)
 	}
+	if risk := mountRisk(l.lock.name); risk != "" {
+		l.log.Warn("the mount of the history file is risky", "file", opts.File, "why", risk)
+	}
 	l.running.Go(l.run)
 	l.running.Go(l.tendIndex)
 	l.running.Go(l.tendLog)
