@@ -95,7 +95,8 @@ func isHeld(name, part string) bool {
 		return false
 	}
 	target, _ := realName(name) // the log may be there without the file
-	file, err := os.OpenFile(cmp.Or(target, name)+part, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would block
+	// A mount may be read-only, and a pipe would block.
+	file, err := os.OpenFile(cmp.Or(target, name)+part, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return false
 	}
