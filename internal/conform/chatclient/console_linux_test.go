@@ -45,6 +45,9 @@ def tell(command):
     server.sendall(command.encode("utf-8-sig" if "boms" in habits else "utf-8") + b"\n")
     if "silently" in habits:
         server.recv(100)
+    elif "logs" in habits:
+        log.append(server.recv(100))
+        print(*log, sep="\n")
     elif "async" not in habits:
         print(server.recv(100))
 if "igncr" in habits:
@@ -60,7 +63,7 @@ def key(question):
     typed = os.read(0, 100).decode()
     termios.tcsetattr(0, termios.TCSANOW, usual)
     return typed
-server = None
+server, log = None, []
 while True:
     print("Online" if server else "Offline")
     choice = (key if "keys" in habits else ask)("Choice:")
@@ -70,6 +73,8 @@ while True:
         termios.tcflush(0, termios.TCIFLUSH)
     if choice in ("9", ""):
         sys.exit(pause())
+    if choice == "2" and server:
+        server = server.close()
     if choice == "3":
         tell("login " + ask("Name:"))
     if choice != "1":
@@ -96,6 +101,7 @@ func checkConsole(t *testing.T, habits, id string) *conform.Report {
 	t.Parallel()
 	text := `connect = ["1{noenter}"]
 		login = ["3{noenter}", "{name}"]
+		disconnect = ["2{noenter}"]
 		quit = ["9"]
 		questions = ["Press any key", ""]`
 	if habits != "keys" {
@@ -120,6 +126,11 @@ func TestChoiceWaitsForAQuestion(t *testing.T) {
 	for _, habit := range []string{"lines", "welcomes", "getch", "silently", "redraws", "halves", "thread", "arrow"} {
 		t.Run(habit, func(t *testing.T) { wantPassed(t, checkConsole(t, "pauses "+habit, "client-login")) })
 	}
+}
+
+// The program shows all earlier answers with each new one.
+func TestOldErrorStaysOnTheScreen(t *testing.T) {
+	wantPassed(t, checkConsole(t, "logs", "client-cmderr"))
 }
 
 func TestQuestionBeforeTheEnd(t *testing.T) { wantPassed(t, checkConsole(t, "", "client-quit")) }

@@ -173,11 +173,20 @@ func cmderr(t *conform.ClientT) {
 	whenSettled(t)
 	menu := t.Screen() // may show the state, which is no error
 	asks := func() { asksToLogIn(t, p) }
+	unlikeSuccess := func(shown string) bool {
+		if own(shown, menu+react(t, p, asks, "loginok").all) != "" {
+			return true
+		}
+		t.Note("The program may show old errors again, so a new copy of it gets only “loginok”.")
+		p = connected(t)
+		whenSettled(t)
+		return own(shown, menu+react(t, p, asks, "loginok").all) != ""
+	}
 	if t.ByHand() {
 		logIn(t, p, unsupported)
 		t.Sees("Does it show an error?", "to show an error")
 		logIn(t, p, "loginok")
-	} else if wrong := react(t, p, asks, unsupported); own(wrong.all, menu+react(t, p, asks, "loginok").all) == "" || own(wrong.after, menu) == "" {
+	} else if wrong := react(t, p, asks, unsupported); !unlikeSuccess(wrong.all) || own(wrong.after, menu) == "" {
 		t.Fail(conform.NotShown, "to show an error", "it showed the same after “%s” and “loginok”", unsupported)
 	}
 	for _, c := range commands(t) {

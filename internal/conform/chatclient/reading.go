@@ -153,6 +153,9 @@ func inboxKinds(t *conform.ClientT) {
 // differ reports whether a screen distinguishes these texts, which are public and private
 // in turn. They must be in two groups or have different texts between them.
 func differ(screen string, texts []string) bool {
+	if strings.Index(screen, texts[0]) > strings.Index(screen, texts[3]) { // the newest may be first
+		texts = []string{texts[3], texts[2], texts[1], texts[0]}
+	}
 	var at [4]int
 	for i, text := range texts {
 		at[i] = strings.Index(screen, text)

@@ -28,3 +28,14 @@ func TestOwnOfLargeScreens(t *testing.T) {
 		t.Errorf("it took %v, and an index %v", took, index)
 	}
 }
+
+// A and C are public, B and D are private.
+func TestDiffer(t *testing.T) {
+	for screen, want := range map[string]bool{
+		"A B C D": false, "D C B A": false, "A C B D": true, "B D A C": true, "A *B C *D": true, "*D C *B A": true,
+	} {
+		if got := differ(screen, []string{"A", "B", "C", "D"}); got != want {
+			t.Errorf("%q: %v", screen, got)
+		}
+	}
+}
