@@ -31,20 +31,24 @@ type BuildError struct {
 
 func (e *BuildError) Error() string { return "the build failed: " + e.Command }
 
-// place begins a message of a compiler: a file, and a line in it.
-var place = regexp.MustCompile(`^\S[^:]*:\d+[:,]`)
+// place begins a message of a compiler: a file, and a line in it. Maven and C# put the line in brackets.
+var place = regexp.MustCompile(`^\S[^:]*(:\[?|\()\d+[:,]`)
+
+var noError = regexp.MustCompile(`: warning|: note|^\[(WARNING|INFO)\]`)
+
+var colour = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // First returns the first error of the compiler. Later ones often follow from it.
 func (e *BuildError) First() string {
 	const most = 12
 	var lines []string
 	found := false
-	for line := range strings.Lines(e.Printed) {
+	for line := range strings.Lines(colour.ReplaceAllString(e.Printed, "")) {
 		if place.MatchString(line) {
 			if found {
 				break
 			}
-			lines, found = nil, !strings.Contains(line, ": warning") && !strings.Contains(line, ": note")
+			lines, found = nil, !noError.MatchString(line)
 		}
 		lines = append(lines, line)
 	}
