@@ -222,3 +222,21 @@ func TestOnePauseOfAFreshServer(t *testing.T) {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
+
+// A finished server must not wear out, so its author learns of a failure that a new start has ended.
+func TestPassOnAFreshServerIsARemark(t *testing.T) {
+	for step, want := range map[int]conform.Status{0: conform.Remark, 21: conform.Remark, 20: conform.Passed} {
+		program := newFake(t, func(net.Conn) bool { return false })
+		program.slow = -1
+		c := check("counts", func(t *conform.ServerT) {
+			if program.starts.Load() == 1 {
+				t.Fail(conform.WrongLine, "msgok 0", "it was msgok 25")
+			}
+		})
+		c.Phase = conform.Last
+		opts := conform.Options{Address: program.address, Server: program, Step: step}
+		if r := runWith(t.Context(), t, opts, check("uses", func(*conform.ServerT) {}), c).Results[1]; r.Status != want {
+			t.Errorf("step %d: %s: %s", step, r.Status, r.Message)
+		}
+	}
+}

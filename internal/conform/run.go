@@ -230,14 +230,24 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	starved := result.Kind == Timeout && r.eof.ignored.Load()                                              // not every reset ends a busy thread
 	if r.alone && (result.used || r.early) && (result.isUnexplained() || result.isHindered() || starved) { // an earlier check may be the reason
 		r.checkAlive(slices.Compact([]string{c.ID, r.latest})) // a new start would hide that the program has ended
-		result = r.try(c, stream+" afresh")
-		result.afresh = true
-		r.frail = r.frail || result.isRight()
+		result = r.tryAfresh(&result, stream)
 	}
 	for n := 1; n < attempts && c.TestClient != nil && result.wasBusy && !result.byHand && result.isUnexplained(); n++ {
 		result = r.try(c, fmt.Sprintf("%s, repeated %d", stream, n)) // our answers may have come late
 	}
 	r.survey(&result)
+	return result
+}
+
+// tryAfresh repeats a check on a new start of the server. A finished server must not need that, so it
+// gets a remark. Before the last step, it need not forget departed clients.
+func (r *run) tryAfresh(first *Result, stream string) Result {
+	result := r.try(first.Check, stream+" afresh")
+	result.afresh = true
+	r.frail = r.frail || result.isRight()
+	if finished := r.opts.Step == 0 || r.opts.Step >= ExtraStep-1; finished && first.Status == Failed && result.isRight() {
+		result.remarkOn(first)
+	}
 	return result
 }
 

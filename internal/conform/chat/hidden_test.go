@@ -16,7 +16,8 @@ import (
 // sociable has one login for all clients, and the flaw that its argument names by a check.
 const sociable = `
 import contextlib, select, socket, sys
-flaw, server, unread, last, logged_in = sys.argv[1], socket.create_server(("127.0.0.1", 0)), {}, b"", False
+flaw, server = sys.argv[1], socket.create_server(("127.0.0.1", 0))
+unread, names, last, logged_in = {}, {}, b"", False
 print("%s:%d" % server.getsockname(), flush=True)
 def send(client, data):
     with contextlib.suppress(OSError):
@@ -26,6 +27,7 @@ while True:
         if ready is server:
             client = server.accept()[0]
             client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            names[client] = len(unread) if flaw == "crowd-comes-and-goes" else client
             unread[client], logged_in = b"", False
             send(client, last if flaw == "no-repeats" else b"")
             continue
@@ -42,8 +44,8 @@ while True:
             answer = b"supported msg help"
             if line.startswith(b"msg "):
                 answer, last = b"msgok 1", b"msg ann" + line[3:] + b"\n"
-                for other in unread.keys() - {client}:
-                    send(other, last)
+                for other in unread:
+                    send(other, last if names[other] != names[client] else b"")
             elif line.startswith(b"login "):
                 answer, logged_in = b"loginok", True
             elif line.startswith(b"privmsg "):
@@ -82,6 +84,15 @@ func TestOthersHideNoFlaw(t *testing.T) {
 func TestSharedLoginFails(t *testing.T) {
 	t.Parallel()
 	if r := runAlone(t, "privmsg-only-recipient", conform.Options{Address: startSociable(t, ""), Once: true}); !strings.Contains(r.Cause, "login") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// The server names a client after the number of clients, and skips a sender by its name.
+func TestNewcomerInThePlaceOfAnother(t *testing.T) {
+	t.Parallel()
+	const id = "crowd-comes-and-goes"
+	if r := runAlone(t, id, conform.Options{Address: startSociable(t, id), Once: true}); r.Kind != conform.MissingLine {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
