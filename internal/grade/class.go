@@ -95,6 +95,9 @@ func (g *Grade) Remark() string {
 	case g.died != "" || g.mostlySkipped():
 		notes = append(notes, g.blocker())
 	}
+	if g.Late {
+		notes = append(notes, "if run calls a build tool, move that to build: it may start too slowly")
+	}
 	return strings.Join(notes, "; ")
 }
 

@@ -317,9 +317,6 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 	if err != nil {
 		return outcome, err
 	}
-	if outcome.Late {
-		outcome.Incidents = append(outcome.Incidents, fmt.Sprintf("it may need over %v to start: run build tools in build, not in run", conform.StartTime))
-	}
 	text, err := json.MarshalIndent(record{key, outcome}, "", "  ")
 	if err != nil {
 		return outcome, err

@@ -210,7 +210,7 @@ func TestLateClientIsJudgedAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range class.Students {
-		if got := s.Grades[0].Remark(); !strings.HasSuffix(got, "not in run; alone") {
+		if got := s.Grades[0].Remark(); !strings.HasPrefix(got, "alone; if run calls a build tool") {
 			t.Errorf("%s: %s", s.Name, got)
 		}
 	}
