@@ -222,7 +222,7 @@ const accountedFor = `SELECT EXISTS (SELECT 1 FROM message WHERE id = ?1)
 func (l *Log) preserveBackup() error {
 	var id, at, erasures int64
 	retention := l.opts.Retention
-	hasMessages := !isPartOf(l.lock.name, l.opts.Backup) && Owns(l.opts.Backup) && readOnly(l.opts.Backup, func(f *file) error {
+	hasMessages := !isPartOf(l.lock.name, l.opts.Backup) && readOnly(l.opts.Backup, func(f *file) error {
 		const newest = "SELECT id, at, (SELECT erasures FROM state) FROM message ORDER BY id DESC LIMIT 1"
 		return f.read.QueryRow(newest).Scan(&id, &at, &erasures)
 	}) == nil
