@@ -170,7 +170,7 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 	alice.Send(privmsg(bob.Name, t.Text("for bob only")))
 	if _, ok := bob.Line(t.Timeout()); !ok {
 		if got, _ := alice.Line(conform.Silence); got == "msgerr unauthorized" {
-			t.FailBecause("it has forgotten the sender's login: store that for each connection", conform.WrongLine,
+			t.FailBecause("it overlooks the sender's login: check the condition, and store the login for each connection", conform.WrongLine,
 				"a private message to bob", "alice got %s", conform.Quote(got+"\n"))
 		}
 		t.Skip("it requires private messages, but none arrived: see privmsg-delivered")
