@@ -19,6 +19,7 @@ type endless struct {
 }
 
 func (e endless) Read(p []byte) (int, error) {
+	clear(p)
 	e.read.Add(int64(len(p)))
 	return len(p), nil
 }
