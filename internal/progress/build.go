@@ -32,7 +32,7 @@ type BuildError struct {
 func (e *BuildError) Error() string { return "the build failed: " + e.Command }
 
 // place begins a message of a compiler: a file, and a line in it. Maven and C# put the line in brackets.
-var place = regexp.MustCompile(`^\S[^:]*(:\[?|\()\d+[:,]`)
+var place = regexp.MustCompile(`^\S[^:]*(:\[?\d+[:,]|\(\d+,\d+\): )`)
 
 var noError = regexp.MustCompile(`: warning|: note|^\[(WARNING|INFO)\]`)
 
