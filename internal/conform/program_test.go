@@ -164,7 +164,7 @@ func TestServesOneClient(t *testing.T) {
 		return c
 	}
 	for _, r := range runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, asks("first"), asks("second")).Results {
-		if r.Status != conform.Passed {
+		if r.Status != conform.Passed && r.Status != conform.Remark {
 			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
 		}
 	}
@@ -269,8 +269,8 @@ func TestFreshServerBeforeATimeout(t *testing.T) {
 				checks = append(checks, c)
 			}
 			report := runWith(t.Context(), t, conform.Options{Address: "127.0.0.1:1", Server: program, Timeout: 3 * time.Second}, checks...)
-			if report.Count(conform.Passed) != 5 || timeouts != want {
-				t.Errorf("a start takes %v: %d checks passed after %d timeouts; want 5 and %d", startup, report.Count(conform.Passed), timeouts, want)
+			if passed := report.Count(conform.Passed) + report.Count(conform.Remark); passed != 5 || timeouts != want {
+				t.Errorf("a start takes %v: %d checks passed after %d timeouts; want 5 and %d", startup, passed, timeouts, want)
 			}
 		})
 	}
@@ -356,8 +356,8 @@ func TestEndBeforeARepeat(t *testing.T) {
 		checks = append(checks, c)
 	}
 	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, checks...)
-	if report.Count(conform.Passed) != 3 || !strings.HasSuffix(report.Died, "exit status 0; it was alive before three, two") {
-		t.Errorf("%d checks have passed; died: %q", report.Count(conform.Passed), report.Died)
+	if passed := report.Count(conform.Passed) + report.Count(conform.Remark); passed != 3 || !strings.HasSuffix(report.Died, "exit status 0; it was alive before three, two") {
+		t.Errorf("%d checks have passed; died: %q", passed, report.Died)
 	}
 }
 

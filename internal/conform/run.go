@@ -245,7 +245,7 @@ func (r *run) tryAfresh(first *Result, stream string) Result {
 	result := r.try(first.Check, stream+" afresh")
 	result.afresh = true
 	r.frail = r.frail || result.isRight()
-	if finished := r.opts.Step == 0 || r.opts.Step >= ExtraStep-1; finished && first.Status == Failed && result.isRight() {
+	if finished := r.opts.Step == 0 || r.opts.Step >= ExtraStep-1; finished && result.isRight() {
 		result.remarkOn(first)
 	}
 	return result

@@ -52,7 +52,7 @@ var crowd = []*conform.Check{
 		ID: "crowd-comes-and-goes", Rule: proto.P11, Also: []proto.Rule{proto.P12, proto.P82}, Phase: conform.Last, Step: answersFrom, Points: 1,
 		Title: "While a hundred clients connect and disconnect, others can chat",
 		Hint: "If the collection changes during a loop over it, the loop skips a client or crashes. Lock the collection, or iterate over a copy. " +
-			"Catch errors for each recipient. Do not identify a client by its index.",
+			"Catch errors for each recipient. Do not identify a client by its index, or by the length of the list.",
 		Needs:      []string{"crowd-each-once"},
 		TestServer: crowdComesAndGoes,
 	},
@@ -294,11 +294,11 @@ func crowdDeliveredWithAnswer(t *conform.ServerT) {
 
 // reachesASuccessor finds a server that knows a client by its index, or by a number that it gives twice.
 func reachesASuccessor(t *conform.ServerT) {
-	t.Note("Alice leaves, so bob moves up in the server's list. Carol gets his place, but she is not the sender.")
 	alice, bob := chatter(t, "alice"), chatter(t, "bob")
 	alice.Leave()
 	carol, text := chatter(t, "carol"), t.Text("welcome")
 	carol.PassOver(func(line string) bool { return isMessage(line) && !strings.HasSuffix(line, text) })
+	t.Note("Alice has left, so bob has moved up in the server's list. Carol has his place, but she is not the sender.")
 	bob.Ignore()
 	bob.Send("msg " + text)
 	carol.Expect(publicMessage(text))
@@ -307,9 +307,9 @@ func reachesASuccessor(t *conform.ServerT) {
 }
 
 func crowdComesAndGoes(t *conform.ServerT) {
-	reachesASuccessor(t)
 	const rounds, visits, listening = 10, 10, 16
 	t.Note("While messages are on their way, some clients disconnect, and others connect. Each message must reach %d listeners.", listening)
+	reachesASuccessor(t)
 	guests := visitors(t, 1, visits)
 	for round := range t.UpTo(rounds, "rounds") {
 		// They come after the guests: a list that loses a member during a loop skips a later one.

@@ -174,8 +174,12 @@ func cmderr(t *conform.ClientT) {
 	menu := t.Screen() // may show the state, which is no error
 	asks := func() { asksToLogIn(t, p) }
 	unlikeSuccess := func(shown string) bool {
-		if own(shown, menu+react(t, p, asks, "loginok").all) != "" {
+		success := react(t, p, asks, "loginok").all
+		if own(shown, menu+success) != "" {
 			return true
+		}
+		if own(success, menu+shown) == "" { // a log would have grown
+			return false
 		}
 		t.Note("The program may show old errors again, so a new copy of it gets only “loginok”.")
 		p = connected(t)
@@ -186,7 +190,7 @@ func cmderr(t *conform.ClientT) {
 		logIn(t, p, unsupported)
 		t.Sees("Does it show an error?", "to show an error")
 		logIn(t, p, "loginok")
-	} else if wrong := react(t, p, asks, unsupported); !unlikeSuccess(wrong.all) || own(wrong.after, menu) == "" {
+	} else if wrong := react(t, p, asks, unsupported); own(wrong.after, menu) == "" || !unlikeSuccess(wrong.all) {
 		t.Fail(conform.NotShown, "to show an error", "it showed the same after “%s” and “loginok”", unsupported)
 	}
 	for _, c := range commands(t) {
