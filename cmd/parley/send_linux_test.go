@@ -6,8 +6,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/conform/drive"
+	"parley/internal/terminal"
 )
 
 // The shell would run whatever a command leaves in the terminal.
@@ -37,6 +40,25 @@ func TestCommandsLeaveNoPaste(t *testing.T) {
 		stdin.Close()
 		keyboard.Close()
 	}
+}
+
+// On a busy machine, our own reader may start late. That is no end of the paste.
+func TestLateReaderLeavesNoPaste(t *testing.T) {
+	keyboard, stdin, err := drive.OpenTerminal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer keyboard.Close()
+	defer stdin.Close()
+	keyboard.WriteString("rm -r important\n")
+	bufio.NewReader(keyboard).ReadString('\n') // the echo
+	synctest.Test(t, func(t *testing.T) {
+		lines := make(chan inputLine, 1)
+		time.AfterFunc(4*terminal.PasteGap, func() { lines <- inputLine{} })
+		if n := discardPaste(stdin, func() <-chan inputLine { return lines }, terminal.PasteGap); n != 1 {
+			t.Errorf("it has taken %d lines", n)
+		}
+	})
 }
 
 // A read of the terminal would stop a job in the background.

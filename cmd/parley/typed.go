@@ -39,6 +39,9 @@ func discardTyped(in io.Reader) func() {
 // the shell would run the rest of a paste. It waits this long for the first line.
 func discardPaste(from io.Reader, lines func() <-chan inputLine, first time.Duration) (count int) {
 	if keyboard := asTerminal(from); keyboard != nil && !terminal.InBackground(keyboard) {
+		if terminal.HasInput(keyboard) { // on a busy machine, the reader may start late
+			first = terminal.PasteStall
+		}
 		count = terminal.DiscardBurst(lines(), first)
 		_ = flushKeys(keyboard) // a last line without its line break
 	}

@@ -12,3 +12,6 @@ func Suspend(bool) {}
 
 // InBackground reports false, because this system has no job control.
 func InBackground(*os.File) bool { return false }
+
+// HasInput reports false, because only Unix is asked.
+func HasInput(*os.File) bool { return false }

@@ -38,3 +38,10 @@ func InBackground(f *os.File) bool {
 	foreground, err := unix.IoctlGetInt(int(f.Fd()), unix.TIOCGPGRP)
 	return err == nil && foreground != own
 }
+
+// HasInput reports whether input is known to wait in a terminal.
+func HasInput(keyboard *os.File) bool {
+	asked := []unix.PollFd{{Fd: int32(keyboard.Fd()), Events: unix.POLLIN}}
+	_, _ = unix.Poll(asked, 0) // a failure sets no event
+	return asked[0].Revents&unix.POLLIN != 0
+}
