@@ -107,10 +107,13 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 	return messages, syncFolder(filepath.Dir(name))
 }
 
-// replaceable returns an error unless name is missing or a regular file.
+// replaceable returns an error unless name is missing, or a regular file that can be renamed.
 func replaceable(name string) error {
 	if old, err := os.Lstat(name); err == nil && !old.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file: give the name of a file, not of a link or a folder", name)
+	}
+	if isMounted(name) {
+		return fmt.Errorf("%s is mounted, so it cannot be replaced: mount its folder instead", name)
 	}
 	return nil
 }

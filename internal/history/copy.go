@@ -104,6 +104,7 @@ func (p *paced) Write(b []byte) (int, error) {
 // copyTo copies a file that a server may use, page by page from one snapshot (decision 39). No call
 // of SQLite runs during a write, so the snapshot can end even if that write never does.
 func (f *file) copyTo(ctx context.Context, to io.Writer) error {
+	awaitShrink(ctx, f.name)
 	var guard sync.WaitGroup
 	defer guard.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -132,6 +133,17 @@ func (f *file) copyTo(ctx context.Context, to io.Writer) error {
 	return cmp.Or(context.Cause(ctx), pages.Err())
 }
 
+// isCramped reports whether a large log has left little room on its disk.
+func isCramped(name string) bool { return logSize(name) > logLimit && !hasRoom(name, spareRoom) }
+
+// awaitShrink gives a server time to shrink a cramped log, as a copy that has given up leaves it.
+// Another snapshot would prevent that. The wait is short, because the server may have crashed.
+func awaitShrink(ctx context.Context, name string) {
+	for until := time.Now().Add(5 * tendEvery); isCramped(name) && ctx.Err() == nil && time.Now().Before(until); {
+		time.Sleep(answerTime)
+	}
+}
+
 // guardLog returns why a copy of the file name must end, or nil when ctx ends. All changes pile up
 // in the log during a copy, about 60 KB for a short message. The copy sets progress after each page.
 func guardLog(ctx context.Context, name string, progress *atomic.Bool) error {
@@ -152,7 +164,7 @@ func guardLog(ctx context.Context, name string, progress *atomic.Bool) error {
 		case grown > logLimit && idle >= lockTime:
 			return fmt.Errorf("the copy stood still for %v while the -wal file grew: check the disks, and try again", lockTime)
 		case grown == 0 || isRescue:
-		case size > logLimit && !hasRoom(name, spareRoom), !hasRoom(name, lastRoom):
+		case isCramped(name), !hasRoom(name, lastRoom):
 			return errors.New("the -wal file would have filled its disk during the copy: free some room, or stop the server first")
 		}
 	}

@@ -45,15 +45,24 @@ func hasRoom(name string, n uint64) bool {
 	return free*uint64(disk.Frsize) >= n
 }
 
-// mountRisk returns how its mount endangers the file with this real name, or "".
-func mountRisk(name string) string {
+// isMounted reports whether a file is mounted without its folder.
+func isMounted(name string) bool {
 	const mountPoint = 4 // a field, see proc_pid_mountinfo(5)
+	name, _ = realName(name)
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
 	escaped := strings.NewReplacer(" ", `\040`, `\`, `\134`).Replace(name)
 	for line := range strings.Lines(string(mounts)) {
 		if fields := strings.Split(line, " "); len(fields) > mountPoint && fields[mountPoint] == escaped {
-			return "a crash leaves the newest messages in a -wal file outside this mount: mount its folder instead"
+			return true
 		}
+	}
+	return false
+}
+
+// mountRisk returns how its mount endangers a file, or "".
+func mountRisk(name string) string {
+	if isMounted(name) {
+		return "a crash leaves the newest messages in a -wal file outside this mount: mount its folder instead"
 	}
 	const fuse = 0x65735546 // FUSE_SUPER_MAGIC
 	if disk := new(syscall.Statfs_t); syscall.Statfs(name, disk) == nil && disk.Type == fuse {

@@ -15,3 +15,6 @@ func hasRoom(string, uint64) bool { return true }
 
 // mountRisk knows mounts only on Linux.
 func mountRisk(string) string { return "" }
+
+// isMounted knows mounts only on Linux.
+func isMounted(string) bool { return false }

@@ -218,3 +218,35 @@ func TestWarnsOfAMountedFile(t *testing.T) {
 		}
 	})
 }
+
+// A script tries again at once. The log that the first copy has left must shrink before another snapshot.
+func TestSecondCopyLetsTheLogShrink(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		resizeDisk(t, file, "30m")
+		m := open(t, history.Options{File: file})
+		endFirst := holdSnapshot(t, file)
+		edit(t, file, "CREATE TABLE other AS SELECT zeroblob(?) AS filler", 12<<20)
+		m.say("meanwhile").Stored()
+		endFirst()
+		target, to := io.Pipe()
+		go func() { to.CloseWithError(history.CopyTo(t.Context(), file, to)) }()
+		<-time.After(10 * time.Second)
+		if size := logSize(t, file); size > history.LogStep {
+			t.Errorf("the log still has %d bytes", size)
+		}
+		_, err := io.Copy(io.Discard, target)
+		must(t, err)
+	})
+}
+
+func TestRestoreOntoAMountedFile(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		open(t, history.Options{File: file}).h.Close(t.Context())
+		_, err := history.Backup(t.Context(), file, file+".copy")
+		must(t, err)
+		must(t, syscall.Mount(file, file, "", syscall.MS_BIND, ""))
+		if _, err := history.Restore(t.Context(), file, file+".copy", time.Now()); !strings.Contains(fmt.Sprint(err), "mount its folder") {
+			t.Error(err)
+		}
+	})
+}
