@@ -11,6 +11,7 @@ import (
 
 	"parley/internal/conform"
 	"parley/internal/conform/chat"
+	"parley/internal/conform/zoo"
 )
 
 // sociable has one login for all clients, and the flaw that its argument names by a check.
@@ -34,6 +35,8 @@ while True:
         data = b""
         with contextlib.suppress(OSError):
             data = ready.recv(4096)
+        if flaw == "cut-msg":
+            data, unread = b"".join(unread.values()) + data, dict.fromkeys(unread, b"")
         unread[ready] += data
         if not data:
             del unread[ready]
@@ -93,6 +96,32 @@ func TestNewcomerInThePlaceOfAnother(t *testing.T) {
 	t.Parallel()
 	const id = "crowd-comes-and-goes"
 	if r := runAlone(t, id, conform.Options{Address: startSociable(t, id), Once: true}); r.Kind != conform.MissingLine {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// A static field makes one buffer for all clients. Lines that are split one after the other do not show that.
+func TestSharedBufferFails(t *testing.T) {
+	t.Parallel()
+	const id = "cut-msg"
+	if r := runAlone(t, id, conform.Options{Address: startSociable(t, id), Step: 15, Once: true}); !strings.Contains(r.Cause, "buffer") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// The course does not run users-gone-without-a-line.
+func TestGuestLeavesInTheCourse(t *testing.T) {
+	t.Parallel()
+	m, err := zoo.Find("only-logins-leave")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := m.Start(t.Context(), "127.0.0.1:0", zoo.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Stop()
+	if r := runAlone(t, "users-gone-after-close", conform.Options{Address: server.Address, Once: true}); !strings.Contains(r.Message, "still there") {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

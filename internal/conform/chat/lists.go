@@ -41,9 +41,9 @@ var lists = []*conform.Check{
 	{
 		ID: "users-gone-after-close", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Alone, Step: leavesFrom, Points: 2,
 		Title:      "After a client has closed its connection, `users` no longer lists it",
-		Hint:       "When a read returns EOF, remove the client from the collection.",
+		Hint:       "When a read returns EOF, remove the client from the collection, whether it has logged in or not.",
 		Needs:      []string{"users"},
-		TestServer: func(t *conform.ServerT) { usersGone(t, (*conform.Peer).Close) },
+		TestServer: usersGoneAfterClose,
 	},
 	{
 		ID: "users-gone-after-reset", Rule: proto.P11, Also: []proto.Rule{proto.P55}, Phase: conform.Last, Step: leavesFrom, Points: 1,
@@ -173,8 +173,31 @@ func usersRename(t *conform.ServerT) {
 	inOrder(t, list, alice.Name, newName, carol.Name)
 }
 
-// usersGone lets bob leave after his login.
-func usersGone(t *conform.ServerT, leave func(*conform.Peer)) {
+func usersGoneAfterClose(t *conform.ServerT) {
+	alice := usersGone(t, (*conform.Peer).Close)
+	if !t.Course() {
+		return // users-gone-without-a-line covers the rest
+	}
+	t.Note("The next client leaves without a login.")
+	before := namesAsked(alice)
+	guest := t.Connect("carol")
+	fresh := newNames(alice, before)
+	if guest.Close(); len(fresh) == 1 { // users-anonymous covers a list without it
+		awaitGone(t, alice, guest, fresh[0])
+	}
+}
+
+// newNames returns the names that p gets for `users`, except those of an earlier list.
+func newNames(p *conform.Peer, before []string) []string {
+	known := make(map[string]bool)
+	for _, name := range before {
+		known[name] = true
+	}
+	return slices.DeleteFunc(namesAsked(p), func(name string) bool { return known[name] })
+}
+
+// usersGone lets bob leave after his login, and returns the client that stays.
+func usersGone(t *conform.ServerT, leave func(*conform.Peer)) *conform.Peer {
 	peers := members(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage)
@@ -182,19 +205,20 @@ func usersGone(t *conform.ServerT, leave func(*conform.Peer)) {
 		t.Skip("it requires a list that contains bob while he is connected: see the checks of P-55")
 	}
 	leave(bob)
-	awaitGone(t, alice, bob.Name)
+	awaitGone(t, alice, bob, bob.Name)
 	t.Survives()
+	return alice
 }
 
-// awaitGone lets alice ask for the list until bob's name is gone.
-func awaitGone(t *conform.ServerT, alice *conform.Peer, name string) {
-	for range t.Attempts("bob to leave the list", afterLeaving(t)) {
+// awaitGone lets alice ask for the list until it lacks the name of the client that has left.
+func awaitGone(t *conform.ServerT, alice, left *conform.Peer, name string) {
+	for range t.Attempts(left.Who+" to leave the list", afterLeaving(t)) {
 		if !slices.Contains(namesAsked(alice), name) {
 			return
 		}
 	}
 	t.Fail(conform.WrongLine, fmt.Sprintf("%s not to be in the list any more", conform.Quote(name)),
-		"it was still there %v after bob's connection had ended", afterLeaving(t))
+		"it was still there %v after %s's connection had ended", afterLeaving(t), left.Who)
 }
 
 func usersGoneWithoutALine(t *conform.ServerT) {
@@ -214,16 +238,13 @@ func usersGoneWithoutALine(t *conform.ServerT) {
 // leavesWithoutALine finds the client's name by comparing lists, because it must send nothing.
 func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, leave func(*conform.Peer)) {
 	for round := range rounds {
-		before := make(map[string]bool)
-		for _, name := range namesAsked(alice) {
-			before[name] = true
-		}
+		before := namesAsked(alice)
 		bob := t.Dial(fmt.Sprint(who, round+1))
 		awaitMember(t, alice, bob) // until then, the only new name may be that of a stranger
-		fresh := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return before[name] })
+		fresh := newNames(alice, before)
 		leave(bob)
 		if len(fresh) == 1 {
-			awaitGone(t, alice, fresh[0])
+			awaitGone(t, alice, bob, fresh[0])
 			return
 		}
 		t.Note("The new names in the list are %q, so this is repeated.", fresh)

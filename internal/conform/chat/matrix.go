@@ -145,8 +145,8 @@ func times(n int) string {
 }
 
 // splitMessages splits a message from each connection to bob. The text begins with the
-// connection's name. Bob must get each message once and whole.
-func splitMessages(t *conform.ServerT, connect func(who string) *conform.Peer, places func(line string) []int, lineOf func(from, to string) string) {
+// connection's name. Bob must get each message once and whole. It returns bob.
+func splitMessages(t *conform.ServerT, connect func(who string) *conform.Peer, places func(line string) []int, lineOf func(from, to string) string) *conform.Peer {
 	bob := connect("bob")
 	split(t, connect, places, func(name string) string { return lineOf(name, bob.Name) }, func(l *lane) {
 		if t.Step() >= answersFrom {
@@ -159,6 +159,7 @@ func splitMessages(t *conform.ServerT, connect func(who string) *conform.Peer, p
 			Why:  func(line string) string { return whySpoiled(l, line) },
 		})
 	})
+	return bob
 }
 
 // arriving returns a message as it arrives, without its sender.

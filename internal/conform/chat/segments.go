@@ -19,7 +19,8 @@ var segments = []*conform.Check{
 		Title: "A public message that is split at any place arrives whole", Hint: oneRead,
 		Needs: []string{"msg-reaches-others"},
 		TestServer: func(t *conform.ServerT) {
-			splitMessages(t, chatters(t), everywhere, func(from, _ string) string { return "msg " + from + " hello" })
+			bob := splitMessages(t, chatters(t), everywhere, func(from, _ string) string { return "msg " + from + " hello" })
+			splitAroundAnother(t, bob)
 		},
 	},
 	{
@@ -110,6 +111,29 @@ var segments = []*conform.Check{
 		Needs:      []string{"msg-reaches-others"},
 		TestServer: lineAndEnd,
 	},
+}
+
+// splitAroundAnother lets carol speak between the two parts of alice's line. It waits only at the end,
+// so a server that delays carol meanwhile loses nothing here.
+func splitAroundAnother(t *conform.ServerT, bob *conform.Peer) {
+	peers := room(t, "alice", "carol")
+	alice, carol := peers[0], peers[1]
+	alice.Ignore()
+	carol.Ignore()
+	start, between := t.Text("one"), t.Text("two")
+	t.Note("Carol sends a whole line between the two parts of alice's line.")
+	alice.SendParts("msg " + start)
+	alice.LetRead()
+	carol.Send("msg " + between)
+	carol.LetRead()
+	alice.SendParts(" more\n")
+	bob.PassOver(publicMessage(between).Is)
+	bob.Expect(publicMessage(start + " more").Because(func(got string) string {
+		if !strings.Contains(got, start+"msg "+between) {
+			return ""
+		}
+		return "it mixes the lines of two clients: each connection needs its own buffer"
+	}))
 }
 
 func inOne(stream string) []string { return []string{stream} }
