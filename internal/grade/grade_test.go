@@ -105,7 +105,7 @@ func TestClass(t *testing.T) {
 	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", report(conform.Passed, ""))
 	submit(t, opts.Folder+"/=A1", "project.toml", runs+"build = \"a\\u0000\"", "report.json", "")
 	submit(t, opts.Folder+"/bob", "project.toml", runs+"key = 'keys.toml'", "report.json", report(conform.Failed, "<b>\x1b[31m"))
-	submit(t, opts.Folder+"/carol", "project.toml", runs+"build = 'printf \"no compiler\\033\"; exit 3'")
+	submit(t, opts.Folder+"/carol", "project.toml", runs+"build = 'printf \"no \\033[1;31mcompiler\\033[m\\b\"; exit 3'")
 	submit(t, opts.Folder+"/dave", "project.toml", runs, "report.json", `{"verdict": "none", "broken": "time is up; raise --limit for more"}`)
 	submit(t, opts.Folder+"/eve")
 	submit(t, opts.Folder+"/frank", "project.toml", "points = 100")
@@ -148,7 +148,7 @@ ignored, because a submission is a folder: judy.zip
 	for page, want := range map[string]string{
 		"index.html":       `<a href="./heidi:%20%231/index.html">heidi: #1</a>`,
 		"bob/index.html":   `: &lt;b&gt;\x1b[31m`,
-		"carol/index.html": `no compiler\x1b`,
+		"carol/index.html": `no compiler\b`,
 	} {
 		if text, err := os.ReadFile(filepath.Join(opts.Results, page)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s: %v, %s\nwant %s", page, err, text, want)

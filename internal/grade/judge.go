@@ -16,6 +16,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"parley/internal/conform"
 	"parley/internal/conform/drive"
 	"parley/internal/course"
@@ -94,7 +96,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	}
 	if j.Program.Build != "" {
 		if err := j.run(ctx, box, j.Program.Build, &output); err != nil {
-			return Outcome{Problem: "the build failed: " + err.Error(), Printed: output.String()}
+			return Outcome{Problem: "the build failed: " + err.Error(), Printed: ansi.Strip(output.String())}
 		}
 	}
 	o = j.check(ctx, box, check)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"parley/internal/conform/drive"
 )
 
@@ -36,14 +38,12 @@ var place = regexp.MustCompile(`^\S[^:]*(:\[?\d+[:,]|\(\d+,\d+\): )`)
 
 var noError = regexp.MustCompile(`: warning|: note|^\[(WARNING|INFO)\]`)
 
-var colour = regexp.MustCompile("\x1b\\[[0-9;]*m")
-
 // First returns the first error of the compiler. Later ones often follow from it.
 func (e *BuildError) First() string {
 	const most = 12
 	var lines []string
 	found := false
-	for line := range strings.Lines(colour.ReplaceAllString(e.Printed, "")) {
+	for line := range strings.Lines(ansi.Strip(e.Printed)) {
 		if place.MatchString(line) {
 			if found {
 				break
