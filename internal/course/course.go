@@ -211,6 +211,9 @@ func (l Limits) validate() error {
 	return nil
 }
 
+// maxPoints bounds the points of a step, so that no sum overflows.
+const maxPoints = 1_000_000
+
 func (p *Part) validate(part conform.Target) error {
 	if p.Step < 0 || p.Step > conform.ExtraStep || !part.HasStep(p.Step) {
 		return fmt.Errorf("step: there is no step %d", p.Step)
@@ -220,11 +223,11 @@ func (p *Part) validate(part conform.Target) error {
 	}
 	for name, points := range p.Points {
 		step, err := strconv.Atoi(name)
-		if name != Extra && (err != nil || step < 1 || step >= conform.ExtraStep) {
+		if name != Extra && (err != nil || step < 1 || step >= conform.ExtraStep || StepName(step) != name) {
 			return fmt.Errorf("points: there is no step %q", name)
 		}
-		if points < 0 {
-			return fmt.Errorf("points: step %s has %d points", name, points)
+		if points < 0 || points > maxPoints {
+			return fmt.Errorf("points: step %s has %d points; give it 0 to %d", name, points, maxPoints)
 		}
 	}
 	for _, step := range *needed.Of(part) {

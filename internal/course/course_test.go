@@ -64,6 +64,8 @@ func TestLoadRefuses(t *testing.T) {
 		"[client]\nstep = 10":             "client: step: there is no step 10",
 		"[client]\nport = 0":              "client: port: 0 is not a port",
 		"[client]\npoints = {22 = 1}":     `there is no step "22"`,
+		"[client]\npoints = {01 = 1}":     `there is no step "01"`,
+		"[client]\npoints.1 = 1000001":    "step 1 has 1000001 points",
 		"[client]\npoints = {1 = -1}":     "step 1 has -1 points",
 		"[server]\npoints = {19 = 0}":     "step 19 cannot be off",
 		"[client]\npoints = {5 = 0}":      "client: points: step 5 cannot be off",
