@@ -58,7 +58,7 @@ type History struct {
 	now     func() time.Time
 	turns   turns
 
-	failing atomic.Bool // the archive could not be read the last time
+	complained atomic.Pointer[time.Time] // when the log last said that the archive cannot be read
 
 	mu     sync.Mutex // guards all below
 	memory memory

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"parley/proto"
 )
@@ -25,7 +26,7 @@ func (h *History) Search(_ context.Context, dst, _ []byte, _ int64, _ func()) ([
 	return dst, errors.New("only a history file can be searched")
 }
 
-// look bounds a look, and logs once that the archive cannot be read, until it can be. A
+// look bounds a look, and logs that the archive cannot be read. A
 // look that its client has canceled, or made too costly, says nothing about the archive.
 // The owner of an unreachable archive logs that itself.
 func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, error)) ([]byte, error) {
@@ -36,14 +37,17 @@ func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, er
 	defer cancel()
 	block, err := do(limited)
 	expected := errors.Is(err, errCostly) || errors.Is(err, ErrUnreachable)
-	if failing := err != nil; ctx.Err() == nil && !expected && h.failing.Swap(failing) != failing {
-		if failing {
-			h.log.Error("the history cannot be read", "error", err)
-		} else {
-			h.log.Info("the history can be read again")
-		}
+	if err != nil && ctx.Err() == nil && !expected && h.mayComplain() {
+		h.log.Error("the history cannot be read", "error", err)
 	}
 	return block, err
+}
+
+// mayComplain is true at most once a minute. A success in between means nothing: it may come from
+// memory, or from another part of a damaged file.
+func (h *History) mayComplain() bool {
+	last, now := h.complained.Load(), time.Now()
+	return (last == nil || now.Sub(*last) >= time.Minute) && h.complained.CompareAndSwap(last, &now)
 }
 
 func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error) {

@@ -351,34 +351,38 @@ func TestTimeoutIsNoGap(t *testing.T) {
 	})
 }
 
-// The log says once that the history cannot be read, and once that it can be again. A
-// query that its client has canceled says neither.
+// The log says once a minute that the history cannot be read, also if other queries succeed
+// in between. A query that its client has canceled says nothing.
 func TestFailureIsLoggedOnce(t *testing.T) {
-	var log bytes.Buffer
-	archive, broken := new(brittle), errors.New("no connection")
-	h := history.New(archive, 10, 0, slog.New(slog.NewTextHandler(&log, nil)))
-	gone, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	for i, step := range []struct {
-		ctx  context.Context
-		err  error
-		says string
-	}{
-		{gone, broken, ""},
-		{t.Context(), broken, "level=ERROR"},
-		{t.Context(), broken, ""},
-		{t.Context(), nil, "level=INFO"},
-		{t.Context(), nil, ""},
-	} {
-		log.Reset()
-		archive.fail = func() error { cancel(); return step.err }
-		if _, err := h.Page(step.ctx, nil, proto.Page{N: 1}, h.Newest()); !errors.Is(err, step.err) {
-			t.Errorf("step %d: %v, want %v", i, err, step.err)
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		archive, broken := new(brittle), errors.New("no connection")
+		h := history.New(archive, 10, 0, slog.New(slog.NewTextHandler(&log, nil)))
+		gone, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		for i, step := range []struct {
+			ctx  context.Context
+			err  error
+			says string
+		}{
+			{gone, broken, ""},
+			{t.Context(), broken, "level=ERROR"},
+			{t.Context(), nil, ""},
+			{t.Context(), broken, ""},
+			{t.Context(), broken, "level=ERROR"},
+			{t.Context(), nil, ""},
+		} {
+			<-time.After(25 * time.Second)
+			log.Reset()
+			archive.fail = func() error { cancel(); return step.err }
+			if _, err := h.Page(step.ctx, nil, proto.Page{N: 1}, h.Newest()); !errors.Is(err, step.err) {
+				t.Errorf("step %d: %v, want %v", i, err, step.err)
+			}
+			if got := log.String(); !strings.Contains(got, step.says) || (got == "") != (step.says == "") {
+				t.Errorf("step %d: the log has %q, want %q", i, got, step.says)
+			}
 		}
-		if got := log.String(); !strings.Contains(got, step.says) || (got == "") != (step.says == "") {
-			t.Errorf("step %d: the log has %q, want %q", i, got, step.says)
-		}
-	}
+	})
 }
 
 // TestSearchForALongLine searches for all words of a long message. Only the first ones count, so
