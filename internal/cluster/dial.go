@@ -31,6 +31,8 @@ const (
 	duplicates = time.Minute
 	// baseField is a stream's metadata field with the first ID at the time of its creation.
 	baseField = "parley-first-id"
+	// probe is an address that no node has.
+	probe = "node.probe.0"
 	// heartbeat is how often NATS reports that it has nothing new. After two missing
 	// ones the consumer has ended.
 	heartbeat = time.Second
@@ -53,6 +55,7 @@ type remote struct {
 	streams [2]jetstream.Stream    // by Log
 	bases   [2]string              // their baseField, if known: it tells them from later streams of the same names
 	broken  atomic.Bool            // the library has lost its connection
+	deaf    atomic.Bool            // NATS has removed a subscription of Serve, and never restores it
 	server  atomic.Pointer[string] // the address of its latest connection
 	serving *semaphore.Weighted    // see serveBytes
 
@@ -137,7 +140,11 @@ func (n *remote) connect(ctx context.Context) (err error) {
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
 		nats.IgnoreAuthErrorAbort(), // else a NATS that refuses us twice is never asked again
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
-			if text := err.Error(); text != reported { // every write to a broken connection reports the same
+			if refuses(err, n.opts.node("")) {
+				n.deaf.Store(true)
+			}
+			// Every write to a broken connection reports the same. A failed check reports its probe.
+			if text := err.Error(); text != reported && !refuses(err, n.opts.node(probe)) {
 				reported = text
 				n.opts.Log.Warn("NATS reports", "error", text)
 			}
@@ -177,6 +184,11 @@ func (n *remote) whenBroken(f func()) (stop func() bool) {
 	return context.AfterFunc(n.breaks, f)
 }
 
+// refuses reports whether err forbids a subscription to a subject with this prefix. Only its text says so.
+func refuses(err error, prefix string) bool {
+	return errors.Is(err, nats.ErrPermissionViolation) && strings.Contains(err.Error(), `Subscription to "`+prefix)
+}
+
 // check refuses a server that cannot do what we need.
 func (n *remote) check() error {
 	version := n.conn.ConnectedServerVersion()
@@ -186,8 +198,16 @@ func (n *remote) check() error {
 		return fmt.Errorf("nats-server is %s, and %d.%d is the oldest that will do: names need a time to live; use a newer one",
 			version, minMajor, minMinor)
 	}
-	if err := n.conn.FlushTimeout(attempt); err != nil { // the limits of our account follow the handshake
+	trial, err := n.conn.SubscribeSync(n.opts.node(probe))
+	if err != nil {
 		return err
+	}
+	// A refusal and the limits of our account arrive before the end of the flush.
+	if err := cmp.Or(trial.Unsubscribe(), n.conn.FlushTimeout(attempt)); err != nil {
+		return err
+	}
+	if refuses(n.conn.LastError(), trial.Subject) {
+		return fmt.Errorf("its permissions are too narrow: let this user subscribe to %s", n.opts.node(">"))
 	}
 	if most := n.conn.MaxPayload() - headers; int64(n.opts.MaxBlock) > most {
 		return fmt.Errorf("its max_payload is %d bytes, and blocks of messages have up to %d: raise it, or lower --max-line",
@@ -270,7 +290,7 @@ func mayPass(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded)
 }
 
-func (n *remote) Connected() bool { return !n.broken.Load() }
+func (n *remote) Connected() bool { return !n.broken.Load() && !n.deaf.Load() }
 func (n *remote) Server() string  { return forPeople(*n.server.Load()) }
 
 // Close waits for the requests that are being handled.

@@ -243,3 +243,35 @@ func TestPayloadOfTheAccount(t *testing.T) {
 		}
 	}
 }
+
+// NATS removes a subscription for good, even if the permission returns a second later.
+func TestPermissionIsLostForAWhile(t *testing.T) {
+	allowing := func(subjects string) []*natsserver.User {
+		subscribe := &natsserver.SubjectPermission{Allow: []string{subjects}}
+		return []*natsserver.User{{Username: "a", Password: "b", Permissions: &natsserver.Permissions{Subscribe: subscribe}}}
+	}
+	config := &natsserver.Options{Port: natsserver.RANDOM_PORT, StoreDir: t.TempDir(), Users: allowing(">")}
+	nats := runNATS(t, config)
+	allow := func(subjects string) {
+		next := config.Clone()
+		next.Users = allowing(subjects)
+		if err := nats.ReloadOptions(next); err != nil {
+			t.Fatal(err)
+		}
+	}
+	opts := cluster.Options{URLs: fmt.Sprint("a:b@127.0.0.1:", portOf(nats)), Name: "test", Replicas: 1, Grace: 100 * time.Millisecond}
+	a, b := join(t, open(t, nil, opts)), join(t, open(t, nil, opts))
+	if err := errors.Join(a.login("a"), b.login("b")); err != nil {
+		t.Fatal(err)
+	}
+	allow("_INBOX.>")
+	n, err := cluster.Dial(t.Context(), &opts, 1)
+	if err == nil {
+		n.Close()
+	}
+	if !strings.Contains(fmt.Sprint(err), "parley.test.>") {
+		t.Errorf("a node that joins meanwhile gets %v", err)
+	}
+	allow(">")
+	eventually(t, "private messages arrive again", func() bool { return a.whispers("b", "hello") == nil })
+}

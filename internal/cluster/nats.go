@@ -65,7 +65,7 @@ type NATS interface {
 	// not sent. Several calls of answer may run at once.
 	Serve(address string, answer func(question string) string) error
 
-	// Connected reports whether a NATS server can be reached at present.
+	// Connected reports whether a NATS server can be reached at present, and passes requests on to Serve.
 	Connected() bool
 	Server() string // the address of that server, or of the last one
 	Close()
