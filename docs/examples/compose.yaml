@@ -8,7 +8,7 @@
 name: parley
 
 x-nats: &nats
-  image: nats:2.11-alpine
+  image: nats:2.15-alpine
   restart: unless-stopped
   configs:
     - source: nats

@@ -137,7 +137,31 @@ func (n *remote) entry(from Log, m jetstream.Msg, meta *jetstream.MsgMetadata) E
 	}
 }
 
-func (n *remote) Read(ctx context.Context, from uint64, count int) (found []Entry, err error) {
+// maxReads bounds the reads that run at once, including cancelled ones that still clean up.
+const maxReads = 8
+
+// Read returns as soon as ctx ends, because a session ends only after its query (P-11).
+func (n *remote) Read(ctx context.Context, from uint64, count int) ([]Entry, error) {
+	if err := n.reading.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	var found []Entry // belongs to the goroutine until it has sent its error
+	done := make(chan error, 1)
+	go func() {
+		defer n.reading.Release(1)
+		var err error
+		found, err = n.read(ctx, from, count)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return found, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (n *remote) read(ctx context.Context, from uint64, count int) (found []Entry, err error) {
 	// NATS limits the number of consumers, so a cancelled read must not leave one behind. These two
 	// requests still have the library's timeout.
 	whole := context.WithoutCancel(ctx)

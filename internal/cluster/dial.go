@@ -58,6 +58,7 @@ type remote struct {
 	deaf    atomic.Bool            // NATS has removed a subscription of Serve, and never restores it
 	server  atomic.Pointer[string] // the address of its latest connection
 	serving *semaphore.Weighted    // see serveBytes
+	reading *semaphore.Weighted    // see maxReads
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -121,7 +122,7 @@ func dial(ctx context.Context, opts *Options, firstID int64) (_ NATS, err error)
 // connect dials NATS. The library reconnects when the connection is lost, but does not
 // repeat requests.
 func (n *remote) connect(ctx context.Context) (err error) {
-	n.serving = semaphore.NewWeighted(n.serveLimit())
+	n.serving, n.reading = semaphore.NewWeighted(n.serveLimit()), semaphore.NewWeighted(maxReads)
 	reported, broke := "", n.beginConnection() // of the library's goroutine for these handlers
 	opts := []nats.Option{
 		nats.Name("parley node " + n.opts.Node),
@@ -293,11 +294,17 @@ func mayPass(err error) bool {
 func (n *remote) Connected() bool { return !n.broken.Load() && !n.deaf.Load() }
 func (n *remote) Server() string  { return forPeople(*n.server.Load()) }
 
-// Close waits for the requests that are being handled.
+// Close waits for the requests that are being handled, and for reads.
 func (n *remote) Close() {
 	n.conn.Close()
-	_ = n.serving.Acquire(context.Background(), n.serveLimit())
-	n.serving.Release(n.serveLimit())
+	awaitAll(n.serving, n.serveLimit())
+	awaitAll(n.reading, maxReads)
+}
+
+// awaitAll waits until all present holders have released a semaphore of this size.
+func awaitAll(s *semaphore.Weighted, size int64) {
+	_ = s.Acquire(context.Background(), size) // only a context makes it fail
+	s.Release(size)
 }
 
 func (n *remote) serveLimit() int64 { return int64(min(n.opts.underway(), serveBytes)) }

@@ -73,6 +73,7 @@ func (r *Room) ReadMessages(ctx context.Context, n int) ([]Entry, error) {
 
 // Consumers is how many read the stream, as NATS counts them.
 func (r *Room) Consumers() int {
+	awaitAll(r.remote().reading, maxReads)
 	info, err := r.remote().streams[Messages].Info(context.Background())
 	if err != nil {
 		panic(err)

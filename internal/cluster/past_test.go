@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -27,6 +28,21 @@ func TestCancelledQueriesLeaveNoConsumers(t *testing.T) {
 	}
 	if n := one.Consumers(); n > 2 { // the node's own, and perhaps one that it has replaced
 		t.Errorf("%d consumers", n)
+	}
+}
+
+// A session ends only after its query. So that must not wait for the library's timeout.
+//
+// Rules: P-11, X-10
+func TestCancelledReadWaitsForNothing(t *testing.T) {
+	wire := newCable(t, startNATS(t, t.TempDir(), 0))
+	one := open(t, nil, cluster.Options{URLs: wire.url()})
+	wire.frozen.Lock()
+	defer wire.frozen.Unlock()
+	ctx, cancel := context.WithCancel(t.Context())
+	time.AfterFunc(10*time.Millisecond, cancel)
+	if _, err := one.ReadMessages(ctx, 1); !errors.Is(err, context.Canceled) {
+		t.Error(err)
 	}
 }
 
