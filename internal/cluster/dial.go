@@ -333,14 +333,21 @@ func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
 		m.Header.Set(jetstream.MsgRollup, jetstream.MsgRollupSubject)
 	}
 	ack, err := n.js.PublishMsg(ctx, m, opts...)
-	if api, ok := errors.AsType[*jetstream.APIError](err); ok && (api.ErrorCode == jetstream.JSErrCodeStreamWrongLastSequence ||
-		api.ErrorCode == jetstream.JSErrCodeStreamWrongLastSequenceConstant) {
+	if api, ok := errors.AsType[*jetstream.APIError](err); ok && isConflict(api.ErrorCode, e) {
 		return 0, ErrConflict
 	}
 	if err != nil {
 		return 0, err
 	}
 	return ack.Sequence, nil
+}
+
+// isConflict reports whether a refusal of e stands for [ErrConflict]. A leader also refuses while it still
+// writes the key's last entry, which a replica may have delivered already. A deletion must then be repeated,
+// or the name stays taken. A claim repeats itself, so that a contested name never counts as a failure of NATS.
+func isConflict(code jetstream.ErrorCode, e Entry) bool {
+	const stillWriting = jetstream.JSErrCodeStreamWrongLastSequenceConstant
+	return code == jetstream.JSErrCodeStreamWrongLastSequence || code == stillWriting && !e.Deleted
 }
 
 func (n *remote) Newest(ctx context.Context, in Log, key string) (Entry, error) {

@@ -275,3 +275,22 @@ func TestPermissionIsLostForAWhile(t *testing.T) {
 	allow(">")
 	eventually(t, "private messages arrive again", func() bool { return a.whispers("b", "hello") == nil })
 }
+
+// A node may get its claim from a replica, and release the name before the leader has finished that claim.
+//
+// Rules: P-11
+func TestReleaseOvertakesTheLeader(t *testing.T) {
+	opts := cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		if err == nil {
+			cluster.KeepLeaderBusy(conn)
+		}
+		return conn, err
+	}
+	r := open(t, nil, opts)
+	a := join(t, r)
+	if a.leave(); r.Stores(a.name) {
+		t.Errorf("%s is still taken", a.name)
+	}
+}

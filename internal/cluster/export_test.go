@@ -3,8 +3,10 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"parley/internal/hub"
@@ -219,4 +221,23 @@ func (s *behind) CreateConsumer(ctx context.Context, config jetstream.ConsumerCo
 func FallBehind(conn NATS) {
 	n := conn.(*remote)
 	n.streams[Messages] = &behind{Stream: n.streams[Messages]}
+}
+
+// busyLeader refuses the first deletion, like a leader that has not finished the key's last entry.
+type busyLeader struct {
+	jetstream.JetStream
+	refused atomic.Bool
+}
+
+func (l *busyLeader) PublishMsg(ctx context.Context, m *nats.Msg, opts ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
+	if m.Header.Get("KV-Operation") != "" && !l.refused.Swap(true) {
+		return nil, &jetstream.APIError{ErrorCode: jetstream.JSErrCodeStreamWrongLastSequenceConstant}
+	}
+	return l.JetStream.PublishMsg(ctx, m, opts...)
+}
+
+// KeepLeaderBusy gives such a leader to a connection that is not in use yet.
+func KeepLeaderBusy(conn NATS) {
+	n := conn.(*remote)
+	n.js = &busyLeader{JetStream: n.js}
 }

@@ -259,7 +259,7 @@ func (l *link) watch() {
 		case lost.IsZero():
 			lost = time.Now()
 		case time.Since(lost) > opts.Grace:
-			l.fail(errors.New("no NATS server can be reached"))
+			l.fail(errors.New("no NATS server can be reached, or it refuses our subscriptions"))
 		}
 		return nil
 	})

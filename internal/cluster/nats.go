@@ -45,7 +45,8 @@ type Extent struct {
 // have had its effect. The real one is made by dial; simulations bring their own.
 type NATS interface {
 	// Append adds an entry to a log and returns its sequence. The error is
-	// [ErrConflict] if the entry is guarded and the key has changed.
+	// [ErrConflict] if the entry is guarded and the key has changed. Unless it is a deletion,
+	// the key may also just be changing.
 	Append(ctx context.Context, to Log, e Entry) (sequence uint64, err error)
 	// Newest returns the newest entry with a key, or none. It may be out of date.
 	Newest(ctx context.Context, in Log, key string) (Entry, error)
