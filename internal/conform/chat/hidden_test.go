@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -122,6 +123,24 @@ func TestGuestLeavesInTheCourse(t *testing.T) {
 	}
 	defer server.Stop()
 	if r := runAlone(t, "users-gone-after-close", conform.Options{Address: server.Address, Once: true}); !strings.Contains(r.Message, "still there") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// namelessConn makes a correct server seem to give empty names.
+type namelessConn struct{ net.Conn }
+
+func (c namelessConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	return copy(p, regexp.MustCompile(`Anonymous\d+`).ReplaceAll(p[:n], nil)), err
+}
+
+// That mistake is one for users-anonymous.
+func TestNamelessGuestCostsNothingMore(t *testing.T) {
+	t.Parallel()
+	opts := through(parley(t, block), func(c net.Conn) net.Conn { return namelessConn{c} })
+	opts.Dialect = conform.DialectCourse
+	if r := runAlone(t, "users-gone-after-close", opts); r.Status != conform.Passed {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

@@ -181,19 +181,22 @@ func usersGoneAfterClose(t *conform.ServerT) {
 	t.Note("The next client leaves without a login.")
 	before := namesAsked(alice)
 	guest := t.Connect("carol")
-	fresh := newNames(alice, before)
-	if guest.Close(); len(fresh) == 1 { // users-anonymous covers a list without it
+	alice.Send("users")
+	line, _ := alice.Line(t.Timeout())
+	if guest.Close(); !nameList.Is(line) {
+		alice.Ignore() // users-anonymous covers a list that lacks a guest, or that a guest breaks
+	} else if fresh := newNames(strings.Fields(line)[1:], before); len(fresh) == 1 {
 		awaitGone(t, alice, guest, fresh[0])
 	}
 }
 
-// newNames returns the names that p gets for `users`, except those of an earlier list.
-func newNames(p *conform.Peer, before []string) []string {
+// newNames removes the names of an earlier list from a list.
+func newNames(list, before []string) []string {
 	known := make(map[string]bool)
 	for _, name := range before {
 		known[name] = true
 	}
-	return slices.DeleteFunc(namesAsked(p), func(name string) bool { return known[name] })
+	return slices.DeleteFunc(list, func(name string) bool { return known[name] })
 }
 
 // usersGone lets bob leave after his login, and returns the client that stays.
@@ -241,7 +244,7 @@ func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, lea
 		before := namesAsked(alice)
 		bob := t.Dial(fmt.Sprint(who, round+1))
 		awaitMember(t, alice, bob) // until then, the only new name may be that of a stranger
-		fresh := newNames(alice, before)
+		fresh := newNames(namesAsked(alice), before)
 		leave(bob)
 		if len(fresh) == 1 {
 			awaitGone(t, alice, bob, fresh[0])
