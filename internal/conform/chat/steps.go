@@ -25,7 +25,7 @@ var steps = []*conform.Check{
 	{
 		ID: "two-at-once", Rule: proto.P1, Step: threadsFrom, Until: echoFrom - 1, Points: 1,
 		Title:      "Two clients are connected at the same time",
-		Hint:       "Start a thread for each accepted client, then accept the next one.",
+		Hint:       "Start a thread for each accepted client, then accept the next one. Calling run() instead of start() is a common mistake.",
 		TestServer: twoAtOnce,
 	},
 	{
@@ -119,6 +119,13 @@ func twoAtOnce(t *conform.ServerT) {
 			t.Remark("it ended the connection of %s, which had sent nothing; from step %d on, it must stay open", p.Who, readsFrom)
 		}
 	}
+	// The server's kernel completes a connection by itself, so only that kernel knows the difference.
+	for range t.Attempts("the server to accept bob", t.Timeout()) {
+		if !bob.AwaitsAccept() {
+			return
+		}
+	}
+	t.Fail(conform.Timeout, "the server to accept bob while alice is connected", "bob's connection still waited for accept() after %v", t.Timeout())
 }
 
 func staysConnected(t *conform.ServerT) {

@@ -31,19 +31,33 @@ type diagAnswer struct {
 	_               [2]byte
 	ID              socketID
 	Expires, Unread uint32
+	Unsent, User    uint32
+	Inode           uint32 // 0 until a program accepts the connection
 }
 
 // PeerHasUnread reports whether bytes wait in the socket at the other end. It is false if that is
-// unknown, as on another machine. It asks for one socket, because /proc/net/tcp would list thousands.
+// unknown, as on another machine.
 func (c *Conn) PeerHasUnread() bool {
+	socket, known := c.otherEnd()
+	return known && socket.Unread > 0
+}
+
+// AwaitsAccept reports whether the connection is in the backlog of its listener. It is false if that is unknown.
+func (c *Conn) AwaitsAccept() bool {
+	socket, known := c.otherEnd()
+	return known && socket.Inode == 0
+}
+
+// otherEnd asks for one socket, because /proc/net/tcp would list thousands.
+func (c *Conn) otherEnd() (answer diagAnswer, known bool) {
 	ours, _ := c.conn.LocalAddr().(*net.TCPAddr)
 	theirs, _ := c.conn.RemoteAddr().(*net.TCPAddr)
 	if ours == nil || theirs == nil {
-		return false
+		return answer, false
 	}
 	answer, err := diagnose(requestFor(theirs, ours))
 	// If there is no such connection, the kernel may describe a listener.
-	return err == nil && answer.Header.Type == unix.SOCK_DIAG_BY_FAMILY && answer.State == unix.BPF_TCP_ESTABLISHED && answer.Unread > 0
+	return answer, err == nil && answer.Header.Type == unix.SOCK_DIAG_BY_FAMILY && answer.State == unix.BPF_TCP_ESTABLISHED
 }
 
 func requestFor(socket, peer *net.TCPAddr) *diagRequest {

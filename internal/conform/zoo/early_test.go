@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"runtime"
 	"sync/atomic"
 	"testing"
 
@@ -39,6 +40,23 @@ func TestEarly(t *testing.T) {
 					t.Errorf("%d connections, %d of them in checks", n, connected)
 				}
 			})
+		}
+	}
+}
+
+// The kernel completes a connection that nobody accepts, so it looks the same with and without threads.
+func TestStepOfThreadsNeedsThem(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("NOT RUN: only Linux tells whether a connection was accepted")
+	}
+	t.Parallel()
+	for name, want := range map[string]int{"early-one-at-a-time": 1, "early-sleeps": 1, zoo.Correct(conform.Server).Name: 0} {
+		m, err := zoo.Find(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if failed := failures(run(t, m, conform.Options{Step: 6, Timeout: impatience})); len(failed) != want {
+			t.Errorf("%s fails %d checks", name, len(failed))
 		}
 	}
 }
