@@ -33,8 +33,12 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 		if meta.Sequence.Stream < sequence { // see consumeLive
 			return nil
 		}
+		e := n.entry(from, m, meta)
+		if released, ok := n.held.Load(e.ID); ok {
+			<-released.(chan struct{}) //nolint:forcetypeassert // see hold
+		}
 		select {
-		case entries <- n.entry(from, m, meta):
+		case entries <- e:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
@@ -49,6 +53,16 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 		}
 	}()
 	return entries, nil
+}
+
+// hold makes Follow wait at the entry with this ID, until release.
+func (n *remote) hold(id string) (release func()) {
+	released := make(chan struct{})
+	n.held.Store(id, released)
+	return func() {
+		n.held.Delete(id)
+		close(released)
+	}
 }
 
 // consumeLive creates the consumer for Follow. NATS may put it on a replica that needs minutes to catch

@@ -59,6 +59,7 @@ type remote struct {
 	server  atomic.Pointer[string] // the address of its latest connection
 	serving *semaphore.Weighted    // see serveBytes
 	reading *semaphore.Weighted    // see maxReads
+	held    sync.Map               // by Entry.ID: a channel that Append closes; see Entry.Held
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -331,6 +332,9 @@ func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
 	if e.Deleted {
 		m.Header.Set("KV-Operation", "PURGE")
 		m.Header.Set(jetstream.MsgRollup, jetstream.MsgRollupSubject)
+	}
+	if e.Held {
+		defer n.hold(e.ID)()
 	}
 	ack, err := n.js.PublishMsg(ctx, m, opts...)
 	if api, ok := errors.AsType[*jetstream.APIError](err); ok && isConflict(api.ErrorCode, e) {

@@ -280,17 +280,20 @@ func TestPermissionIsLostForAWhile(t *testing.T) {
 //
 // Rules: P-11
 func TestReleaseOvertakesTheLeader(t *testing.T) {
-	opts := cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1}
-	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
-		conn, err := cluster.Dial(ctx, &opts, firstID)
-		if err == nil {
-			cluster.KeepLeaderBusy(conn)
-		}
-		return conn, err
-	}
-	r := open(t, nil, opts)
+	r := open(t, nil, new(cluster.BusyLeader).Node(startNATS(t, t.TempDir(), 0).ClientURL()))
 	a := join(t, r)
 	if a.leave(); r.Stores(a.name) {
 		t.Errorf("%s is still taken", a.name)
+	}
+}
+
+// Other nodes ask the leader for the newest message. So it must have each one whose sender has an answer.
+//
+// Rules: P-84
+func TestAnswerWaitsForTheLeader(t *testing.T) {
+	var leader cluster.BusyLeader
+	r := open(t, nil, leader.Node(startNATS(t, t.TempDir(), 0).ClientURL()))
+	if join(t, r).says("hello"); !leader.Acknowledged.Load() {
+		t.Error("the sender has an answer before the leader has the message")
 	}
 }

@@ -223,21 +223,33 @@ func FallBehind(conn NATS) {
 	n.streams[Messages] = &behind{Stream: n.streams[Messages]}
 }
 
-// busyLeader refuses the first deletion, like a leader that has not finished the key's last entry.
-type busyLeader struct {
+// BusyLeader is behind its replicas. It refuses the first deletion, and acknowledges messages late.
+type BusyLeader struct {
 	jetstream.JetStream
-	refused atomic.Bool
+	refused, Acknowledged atomic.Bool
 }
 
-func (l *busyLeader) PublishMsg(ctx context.Context, m *nats.Msg, opts ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
+func (l *BusyLeader) PublishMsg(ctx context.Context, m *nats.Msg, opts ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
 	if m.Header.Get("KV-Operation") != "" && !l.refused.Swap(true) {
 		return nil, &jetstream.APIError{ErrorCode: jetstream.JSErrCodeStreamWrongLastSequenceConstant}
 	}
-	return l.JetStream.PublishMsg(ctx, m, opts...)
+	ack, err := l.JetStream.PublishMsg(ctx, m, opts...)
+	if countLines(m.Data) > 0 {
+		<-time.After(200 * time.Millisecond)
+		l.Acknowledged.Store(true)
+	}
+	return ack, err
 }
 
-// KeepLeaderBusy gives such a leader to a connection that is not in use yet.
-func KeepLeaderBusy(conn NATS) {
-	n := conn.(*remote)
-	n.js = &busyLeader{JetStream: n.js}
+// Node returns the options of a node whose requests to url pass through l.
+func (l *BusyLeader) Node(url string) Options {
+	opts := Options{URLs: url, Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (NATS, error) {
+		conn, err := Dial(ctx, &opts, firstID)
+		if n, ok := conn.(*remote); ok {
+			l.JetStream, n.js = n.js, l
+		}
+		return conn, err
+	}
+	return opts
 }

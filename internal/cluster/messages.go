@@ -54,11 +54,13 @@ func (l *link) publish(own *pendingBlock) {
 	r.pending[id] = own
 	r.publishing += len(wire)
 	l.running.Go(func() {
+		attempts := 0
 		_, err := ask(l.ctx, l, func(ctx context.Context) (uint64, error) {
 			if own.stored.Load() { // on a slow link, needless repeats would make all acknowledgements late
 				return 0, nil
 			}
-			return l.nats.Append(ctx, Messages, Entry{ID: id, Value: wire})
+			attempts++ // only the first is held, because all members wait meanwhile
+			return l.nats.Append(ctx, Messages, Entry{ID: id, Value: wire, Held: attempts == 1})
 		})
 		if own.stored.Store(err == nil); err != nil { // the link has ended: see publishPending
 			r.refused.Store(true)

@@ -23,6 +23,9 @@ type Entry struct {
 	Deleted bool          // the key is deleted
 	TTL     time.Duration // the entry is deleted after that; 0: never
 
+	// If Held is set, Follow on the same connection holds the entry back until Append returns. A replica
+	// may have it before the leader, which answers Newest. The entry needs an ID.
+	Held bool
 	// If Guarded is set, the log accepts the entry only if After is the sequence of the newest
 	// entry with this key. 0 stands for no entry.
 	Guarded bool
