@@ -153,6 +153,25 @@ func TestDoubleEnter(t *testing.T) {
 	}
 }
 
+// TestDoubleTap must not send a draft. On a phone, the first tap may close what has covered Send.
+func TestDoubleTap(t *testing.T) {
+	s := serve(t)
+	carol := s.user("carol")
+	tb := s.open(360, 640)
+	tb.logIn("alice")
+	tap := func(css string, count int) {
+		tb.run(fmt.Sprintf(`document.querySelector(%q).dispatchEvent(new MouseEvent("click", { detail: %d, cancelable: true }))`, css, count))
+	}
+	tb.do(chromedp.SendKeys(chromedp.CSS("#text"), "half"))
+	tap("#log", 1)
+	tap("#send", 2)
+	tb.do(chromedp.KeyEvent(" and whole"))
+	tap("#send", 1)
+	if got := carol.expect("msg alice "); got != "msg alice half and whole" {
+		t.Errorf("everybody got %q", got)
+	}
+}
+
 // edit runs a command of the browser's Edit menu.
 func edit(command string) chromedp.Action[chromedp.Void] {
 	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {

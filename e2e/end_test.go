@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -115,4 +116,32 @@ func TestEndOfWireComesIntoSight(t *testing.T) {
 	if below := get[float64](tb, fmt.Sprintf("%[1]s.scrollHeight - %[1]s.scrollTop - %[1]s.clientHeight", list)); below > 3 {
 		t.Errorf("%.0f pixels are below the view", below)
 	}
+}
+
+// TestFingerBetweenMessages touches the log itself, as a mouse does on its scroll bar.
+func TestFingerBetweenMessages(t *testing.T) {
+	s := serve(t)
+	tb := s.open(360, 640)
+	tb.run(`document.querySelector("#log").dispatchEvent(new PointerEvent("pointerdown", { pointerType: "touch", clientX: 100 }))`)
+	s.dial().lines(0, 1)
+	tb.waitText("line 0")
+}
+
+// TestWireFollowsAfterATap unfolds a row, which pushes the end out of sight.
+func TestWireFollowsAfterATap(t *testing.T) {
+	const list = `document.querySelector("#wire-lines")`
+	const below = list + `.scrollHeight - ` + list + `.scrollTop - ` + list + `.clientHeight`
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	tb := s.open(360, 640)
+	tb.click("#show-wire")
+	c.lines(0, 20)
+	c.request("msg "+strings.Repeat("long ", 100), "msgok")
+	c.lines(20, 23)
+	tb.wait(list + `.textContent.includes("line 22")`)
+	tb.run(`[...` + list + `.children].find((row) => row.textContent.includes("long")).focus()`)
+	c.lines(23, 30)
+	tb.wait(list + `.textContent.includes("line 29") && ` + below + ` > 30`)
+	tb.click("#text")
+	tb.wait(below + ` < 3`)
 }

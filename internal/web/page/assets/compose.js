@@ -34,6 +34,13 @@ export class ComposeView {
       this.#changed();
       text.focus();
     });
+    // On a phone, the first tap of two may close a list or a dialog that has covered the button.
+    let aimed = false;
+    const aim = (/** @type {MouseEvent} */ event) => {
+      if (event.detail < 2) aimed = event.target === this.#send;
+      else if (!aimed && event.target === this.#send) event.preventDefault();
+    };
+    document.addEventListener("click", aim, { capture: true });
     text.addEventListener("input", () => {
       this.#completion = null;
       this.#rejected = false;

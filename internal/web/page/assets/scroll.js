@@ -61,11 +61,12 @@ export class Scroll {
     box.addEventListener("wheel", ({ deltaY }) => this.#steered(deltaY > 0), { passive: true });
     box.addEventListener("touchend", () => this.#steered(!this.following), { passive: true }); // a swipe goes on by itself
     box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["End", "PageDown", "ArrowDown", " "].includes(key)));
-    box.addEventListener("pointerdown", ({ target, button, clientY }) => {
+    box.addEventListener("pointerdown", ({ target, button, clientY, pointerType, offsetX }) => {
       this.#steered(false);
       this.#pressedAt = clientY;
       this.#moved = false;
       if (target !== box || button !== 0) return;
+      if (pointerType === "touch" && offsetX < box.clientWidth) return; // between two rows
       this.held = true;
       scrolled(); // content that comes before the next frame is not seen either
     });

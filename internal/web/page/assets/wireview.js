@@ -29,7 +29,14 @@ export class WireView {
   #hold = byId("wire-hold", HTMLInputElement);
   /** The row that keeps the focus while the user is in another window. @type {EventTarget | null} */
   #kept = null;
-  #scroll = new Scroll(this.#list, { released: () => this.draw() });
+  /** Does the view follow again when the focus leaves it? A row that unfolds is no scroll of the user. */
+  #resumes = false;
+  #scroll = new Scroll(this.#list, {
+    released: () => this.draw(),
+    scrolled: () => {
+      this.#resumes = false;
+    },
+  });
 
   constructor() {
     const list = this.#list;
@@ -38,14 +45,16 @@ export class WireView {
     list.addEventListener("focusin", ({ target }) => {
       if (target === this.#kept) return;
       const row = rowOf(target);
+      this.#resumes ||= this.#scroll.following;
       show(row, "line");
       this.#select(row);
       this.#explain(row);
     });
-    list.addEventListener("focusout", ({ target }) => {
+    list.addEventListener("focusout", ({ target, relatedTarget }) => {
       this.#kept = target === document.activeElement ? target : null;
       if (this.#kept) return;
       show(rowOf(target), "beginning");
+      if (this.#resumes && !list.contains(/** @type {Node | null} */ (relatedTarget))) this.#scroll.following = true;
       this.#scroll.follow();
     });
     list.addEventListener("keydown", (event) => this.#move(event));
@@ -125,6 +134,7 @@ export class WireView {
     if (!(to instanceof HTMLElement)) return;
     event.preventDefault();
     to.focus();
+    this.#resumes = false;
   }
 
   /** Makes a row the one that Tab reaches. @param {HTMLElement | null | undefined} row */
