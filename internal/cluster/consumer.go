@@ -55,11 +55,16 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 	return entries, nil
 }
 
-// hold makes Follow wait at the entry with this ID, until release.
-func (n *remote) hold(id string) (release func()) {
+// hold makes Follow wait at the entry with this ID, until release. The context also ends with the
+// connection, because no answer can come then.
+func (n *remote) hold(ctx context.Context, id string) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := n.whenBroken(cancel)
 	released := make(chan struct{})
 	n.held.Store(id, released)
-	return func() {
+	return ctx, func() {
+		stop()
+		cancel()
 		n.held.Delete(id)
 		close(released)
 	}

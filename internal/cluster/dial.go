@@ -334,7 +334,9 @@ func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
 		m.Header.Set(jetstream.MsgRollup, jetstream.MsgRollupSubject)
 	}
 	if e.Held {
-		defer n.hold(e.ID)()
+		var release func()
+		ctx, release = n.hold(ctx, e.ID)
+		defer release()
 	}
 	ack, err := n.js.PublishMsg(ctx, m, opts...)
 	if api, ok := errors.AsType[*jetstream.APIError](err); ok && isConflict(api.ErrorCode, e) {

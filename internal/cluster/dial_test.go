@@ -297,3 +297,20 @@ func TestAnswerWaitsForTheLeader(t *testing.T) {
 		t.Error("the sender has an answer before the leader has the message")
 	}
 }
+
+// All later messages wait behind a held one, and its answer cannot come over another connection.
+func TestHoldEndsWithItsConnection(t *testing.T) {
+	wire := newCable(t, startNATS(t, t.TempDir(), 0))
+	conn, err := cluster.Dial(t.Context(), &cluster.Options{URLs: wire.url(), Name: "test", Replicas: 1, Log: slog.New(slog.DiscardHandler)}, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	wire.frozen.Lock() // the library gives up after two pings
+	defer wire.frozen.Unlock()
+	late, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	if _, err := conn.Append(late, cluster.Messages, cluster.Entry{ID: "a", Held: true}); err == nil || late.Err() != nil {
+		t.Errorf("got %v", err)
+	}
+}
