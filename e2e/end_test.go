@@ -139,9 +139,14 @@ func TestWireFollowsAfterATap(t *testing.T) {
 	c.request("msg "+strings.Repeat("long ", 100), "msgok")
 	c.lines(20, 23)
 	tb.wait(list + `.textContent.includes("line 22")`)
-	tb.run(`[...` + list + `.children].find((row) => row.textContent.includes("long")).focus()`)
+	const tap = `[...` + list + `.children].find((row) => row.textContent.includes("long")).focus()`
+	tb.run(tap)
 	c.lines(23, 30)
 	tb.wait(list + `.textContent.includes("line 29") && ` + below + ` > 30`)
 	tb.click("#text")
 	tb.wait(below + ` < 3`)
+	tb.run(tap)
+	if tb.click("#wire-hold"); get[int](tb, `Math.round(`+below+`)`) < 30 {
+		t.Error("Hold has lost the reader's place")
+	}
 }

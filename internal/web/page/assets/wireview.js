@@ -54,7 +54,7 @@ export class WireView {
       this.#kept = target === document.activeElement ? target : null;
       if (this.#kept) return;
       show(rowOf(target), "beginning");
-      if (this.#resumes && !list.contains(/** @type {Node | null} */ (relatedTarget))) this.#scroll.following = true;
+      if (this.#resumes && !this.#drawer.contains(/** @type {Node | null} */ (relatedTarget))) this.#scroll.following = true;
       this.#scroll.follow();
     });
     list.addEventListener("keydown", (event) => this.#move(event));
