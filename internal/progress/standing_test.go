@@ -81,6 +81,7 @@ func (s student) check(part conform.Target, step int, want ...string) string {
 }
 
 // The template is step 0. Each solution must pass its step, and fail the next one that asks for more.
+// Only Linux shows that a server lacks step 6.
 func TestSolutions(t *testing.T) {
 	for part, steps := range map[conform.Target]struct {
 		last     int
@@ -91,7 +92,7 @@ func TestSolutions(t *testing.T) {
 		conform.SumClient: {1, []int{1}, 2, map[string]int{"python": 1, "java": 1, "go": 1}},
 		conform.SumServer: {1, []int{1}, 2, map[string]int{"python": 1, "java": 1, "go": 1}},
 		conform.Client:    {9, []int{1, 2, 3, 4, 5, 6, 7, 8, 9}, 7, map[string]int{"python": 6, "java": 2, "go": 22}},
-		conform.Server:    {21, []int{1, 3, 11, 13, 14, 16, 17, 18, 19, 20, 21, 22}, 18, map[string]int{"python": 13, "java": 17, "go": 20}},
+		conform.Server:    {21, []int{1, 3, 6, 11, 13, 14, 16, 17, 18, 19, 20, 21, 22}, 18, map[string]int{"python": 13, "java": 17, "go": 20}},
 	} {
 		for language, sample := range steps.sample {
 			for step := range conform.ExtraStep + 1 {
