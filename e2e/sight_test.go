@@ -104,13 +104,15 @@ func TestUnansweredMessageMovesAlone(t *testing.T) {
 	c.lines(0, 60)
 	tb := s.open(390, 844)
 	tb.waitText("line 59")
-	// The message gets lost, and the second request for missed messages waits with all behind it.
+	// The message gets lost with all that follows it, or the next answer would count as its own.
+	// The second request for missed messages waits with all behind it.
 	tb.run(`const { send } = WebSocket.prototype, held = [];
 		let requests = 0;
 		WebSocket.prototype.send = function (line) {
 			if (line.startsWith("history since")) requests++;
+			this.broken ||= line.startsWith("msg ");
 			if (requests > 1) held.push(() => send.call(this, line));
-			else if (!line.startsWith("msg ")) send.call(this, line);
+			else if (!this.broken) send.call(this, line);
 		};
 		window.release = () => { WebSocket.prototype.send = send; for (const late of held) late(); }`)
 	tb.send(strings.Repeat("mine ", 30))
