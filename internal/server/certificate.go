@@ -1,15 +1,19 @@
 package server
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
+	"regexp"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -92,7 +96,12 @@ func (c *certificate) load() error {
 	if err := cmp.Or(chainErr, keyErr, err); err != nil {
 		return fmt.Errorf("%s and %s: %w", c.certFile, c.keyFile, err)
 	}
-	if err := checkExpiry(&pair, time.Now()); err != nil {
+	err = checkChain(&pair, chain)
+	// The expiry of the one in use must not prevent a reload of other settings.
+	if old := c.current.Load(); old == nil || !slices.EqualFunc(old.Certificate, pair.Certificate, bytes.Equal) {
+		err = cmp.Or(err, checkExpiry(&pair, time.Now()))
+	}
+	if err != nil {
 		return fmt.Errorf("%s: %w", c.certFile, err)
 	}
 	c.current.Store(&pair)
@@ -117,6 +126,40 @@ func (c *certificate) failure(now time.Time) error {
 func checkExpiry(pair *tls.Certificate, now time.Time) error {
 	if now.After(pair.Leaf.NotAfter) {
 		return fmt.Errorf("the certificate has expired on %s", pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
+	if end := validUntil(pair); now.After(end) {
+		return fmt.Errorf("the certificate of its issuer has expired on %s: get the current chain from the authority", end.Format(time.DateOnly))
+	}
+	return nil
+}
+
+// validUntil returns when a certificate expires, or the last intermediate one of its issuer.
+// Those above do not count, because clients may have their own way to a root.
+func validUntil(pair *tls.Certificate) time.Time {
+	var end time.Time
+	for _, der := range pair.Certificate {
+		c, err := x509.ParseCertificate(der)
+		if err == nil && bytes.Equal(c.RawSubject, pair.Leaf.RawIssuer) && !bytes.Equal(c.RawSubject, c.RawIssuer) && c.NotAfter.After(end) {
+			end = c.NotAfter
+		}
+	}
+	if end.IsZero() || end.After(pair.Leaf.NotAfter) {
+		return pair.Leaf.NotAfter
+	}
+	return end
+}
+
+var beginsCertificate = regexp.MustCompile(`(?m)^[^#\n]*-BEGIN CERTIFICATE-`)
+
+// checkChain finds damage in the text of a chain. The library parses only the first certificate,
+// and skips those that it cannot decode.
+func checkChain(pair *tls.Certificate, text []byte) error {
+	const damaged = "the chain is damaged, so copy it again"
+	if n := len(beginsCertificate.FindAll(text, -1)); n > len(pair.Certificate) {
+		return fmt.Errorf("%s: only %d of its %d certificates can be decoded", damaged, len(pair.Certificate), n)
+	}
+	if _, err := x509.ParseCertificates(slices.Concat(pair.Certificate...)); err != nil {
+		return fmt.Errorf("%s: %w", damaged, err)
 	}
 	return nil
 }

@@ -61,5 +61,5 @@ func (s *Server) expiry() int {
 	case s.Certificate() == nil:
 		return 1
 	}
-	return int(s.Certificate().NotAfter.Unix())
+	return int(validUntil(s.certificate.current.Load()).Unix())
 }
