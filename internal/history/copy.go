@@ -71,7 +71,7 @@ func Paced(name string, out io.Writer) io.Writer {
 func isOnDiskOf(name string, f *os.File) bool {
 	to, noFile := f.Stat()
 	from, missing := os.Stat(name)
-	return noFile == nil && missing == nil && to.Mode().IsRegular() && shareDisk(from, to)
+	return noFile == nil && missing == nil && to.Mode().IsRegular() && (shareDisk(from, to) || shareRoom(name, f))
 }
 
 // spareRoom is twice the room at which XFS has refused a commit (decision 60).

@@ -39,10 +39,29 @@ func hasRoom(name string, n uint64) bool {
 		return true
 	}
 	free := disk.Bavail
-	if file.Uid == 0 { // root may use the reserve
-		free = disk.Bfree
+	if file.Uid == 0 {
+		free = blocksOfRoot(&disk)
 	}
 	return free*uint64(disk.Frsize) >= n
+}
+
+// blocksOfRoot returns how many blocks root can fill. ext4 has a reserve for root, but Bfree
+// also counts blocks that a file system keeps for itself.
+func blocksOfRoot(disk *syscall.Statfs_t) uint64 {
+	const ext4, kept = 0xef53, 4096 // EXT4_SUPER_MAGIC, and the largest default of reserved_clusters
+	if disk.Type == ext4 && disk.Bfree > disk.Bavail+kept {
+		return disk.Bfree - kept
+	}
+	return disk.Bavail
+}
+
+// shareRoom reports whether two files seem to use the same free blocks. Subvolumes of Btrfs
+// and overlays have their own device numbers, but report the figures of their disk.
+func shareRoom(name string, f *os.File) bool {
+	const meanwhile = 256 // blocks that others may write between the two calls
+	var a, b syscall.Statfs_t
+	return syscall.Statfs(name, &a) == nil && syscall.Fstatfs(int(f.Fd()), &b) == nil &&
+		a.Blocks > 0 && a.Blocks == b.Blocks && max(a.Bfree, b.Bfree)-min(a.Bfree, b.Bfree) <= meanwhile
 }
 
 // isMounted reports whether a file is mounted without its folder.

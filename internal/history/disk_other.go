@@ -13,6 +13,9 @@ func allocate(*os.File, int64, int64) error { return nil }
 // hasRoom knows the free room only on Linux.
 func hasRoom(string, uint64) bool { return true }
 
+// shareRoom knows the free room only on Linux.
+func shareRoom(string, *os.File) bool { return false }
+
 // mountRisk knows mounts only on Linux.
 func mountRisk(string) string { return "" }
 

@@ -250,3 +250,28 @@ func TestRestoreOntoAMountedFile(t *testing.T) {
 		}
 	})
 }
+
+// A container's overlay has another device than its volume, and takes the same room.
+func TestExportToAnotherMount(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		resizeDisk(t, file, "20m")
+		open(t, history.Options{File: file}).say("one").Stored()
+		t.Chdir(filepath.Dir(file))
+		for _, folder := range []string{"lower", "upper", "work", "overlay", "twin"} {
+			must(t, os.Mkdir(folder, 0o700))
+		}
+		must(t, syscall.Mount("none", "overlay", "overlay", 0, "lowerdir=lower,upperdir=upper,workdir=work"))
+		must(t, syscall.Mount("none", "twin", "tmpfs", 0, "size=20m"))
+		export := func(to string) error {
+			out, err := os.Create(to + "/export")
+			must(t, err)
+			defer out.Close()
+			_, err = history.Paced(file, out).Write(make([]byte, 13<<20))
+			return err
+		}
+		if err := export("overlay"); !strings.Contains(fmt.Sprint(err), "the server needs") {
+			t.Error(err)
+		}
+		must(t, export("twin"))
+	})
+}
