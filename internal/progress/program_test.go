@@ -127,3 +127,23 @@ func TestTimeLimits(t *testing.T) {
 		}
 	}
 }
+
+// An editor may add a package to a class. Then javac writes it elsewhere, and the old one would be checked.
+func TestBuildLeavesNoOldClass(t *testing.T) {
+	p := &progress.Program{Part: conform.Server, Folder: t.TempDir(), Course: course.Default()}
+	p.Command.Build = "javac -d build/server Chat.java"
+	output := filepath.Join(p.Folder, "build", "server")
+	must(t, os.MkdirAll(output, 0o700))
+	write(t, filepath.Join(output, "Chat.class"), "old")
+	write(t, filepath.Join(output, "jokes.txt"), "by the student")
+	write(t, filepath.Join(p.Folder, "Chat.java"), "package moved; class Chat {}")
+	if _, err := exec.LookPath("javac"); err != nil {
+		t.Skip("NOT RUN: ", err)
+	}
+	must(t, p.Build(t.Context()))
+	for file, want := range map[string]bool{"Chat.class": false, "moved/Chat.class": true, "jokes.txt": true} {
+		if _, err := os.Stat(filepath.Join(output, file)); (err == nil) != want {
+			t.Errorf("%s: %v", file, err)
+		}
+	}
+}
