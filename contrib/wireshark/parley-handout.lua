@@ -28,7 +28,7 @@ local unknown = ProtoExpert.new("parley.unknown", "Not a line of the protocol", 
 local no_request = ProtoExpert.new("parley.no_request", "An answer without a command", expert.group.SEQUENCE, expert.severity.ERROR)
 chat.experts = { refused, unknown, no_request }
 
-local stream_of = Field.new("tcp.stream")
+local tcp_stream = Field.new("tcp.stream")
 
 -- The words of the client: what stands behind them.
 local commands = {
@@ -42,11 +42,23 @@ local answers = {
   supported = "text", cmderr = "text", history = "count", search = "count", tokenok = "",
 }
 local messages = { msg = true, privmsg = true }
+local blocks = { inbox = true, history = true, search = true }
 
 -- What is known of each TCP stream, and of each line once it has been seen.
 local streams, seen = {}, {}
 function chat.init()
   streams, seen = {}, {}
+end
+
+-- stream_of returns what is known of a packet's stream. The first pass of tshark -2 may
+-- have no fields, and then the client's address has to do.
+local function stream_of(pinfo, from_client)
+  local host, port = pinfo.dst, pinfo.dst_port
+  if from_client then host, port = pinfo.src, pinfo.src_port end
+  local number = tcp_stream()
+  local key = number and number.value or tostring(host) .. " " .. port
+  streams[key] = streams[key] or { first = 1, last = 0, block = 0 }
+  return streams[key]
 end
 
 -- add_parts adds the parts of a line that a form names, such as "user text".
@@ -70,17 +82,19 @@ end
 
 -- pair ties an answer to its command. It remembers what it found, because Wireshark
 -- dissects packets again in any order.
-local function pair(key, stream, from_client, is_message, pinfo)
+local function pair(key, stream, from_client, word, line, pinfo)
   if seen[key] then return seen[key] end
   local this = { number = pinfo.number, time = pinfo.rel_ts }
   seen[key] = this
-  if from_client then
+  if from_client and stream.refused then
+    stream.refused = false
+  elseif from_client then
     stream.last = stream.last + 1
     stream[stream.last] = this
-  elseif stream.block > 0 then
+  elseif stream.block > 0 and not answers[word] then
     stream.block = stream.block - 1
-    this.in_block = true
-  elseif not is_message then
+  elseif not messages[word] then
+    stream.block = blocks[word] and tonumber(line:match("^%a+ (%d+)") or 0) or 0
     local asked = stream[stream.first]
     if asked then
       stream[stream.first] = nil
@@ -88,6 +102,7 @@ local function pair(key, stream, from_client, is_message, pinfo)
       this.asked, asked.answer = asked, this
     else
       this.alone = true
+      stream.refused = line == "cmderr line too long" -- before the end of that line (P-8)
     end
   end
   return this
@@ -100,10 +115,7 @@ end
 
 -- dissect_line shows one line, without its newline, and returns what it is called.
 local function dissect_line(range, tree, pinfo, from_client, key)
-  local number = stream_of().value
-  local stream = streams[number] or { first = 1, last = 0, block = 0 }
-  streams[number] = stream
-
+  local stream = stream_of(pinfo, from_client)
   local line = range:len() > 0 and range:raw() or ""
   local item = tree:add(chat, range)
   item:add(f.request, range, from_client):set_generated()
@@ -118,11 +130,7 @@ local function dissect_line(range, tree, pinfo, from_client, key)
   local word = line:match("^%a+", from + 1) or ""
   local is_message = not from_client and messages[word] == true
   local form = (from_client and commands[word]) or (is_message and "user text") or (not from_client and answers[word])
-  local first = not seen[key]
-  local this = pair(key, stream, from_client, is_message, pinfo)
-  if first and not from_client and (word == "inbox" or word == "history" or word == "search") and not this.in_block then
-    stream.block = tonumber(line:match("^%a+ (%d+)")) or 0
-  end
+  local this = pair(key, stream, from_client, word, line, pinfo)
 
   if form then
     item:add(f.command, range(from, #word), word)

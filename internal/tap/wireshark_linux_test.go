@@ -2,10 +2,12 @@ package tap_test
 
 import (
 	"bytes"
+	"errors"
 	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -56,7 +58,7 @@ const want = `1|sync|||||
 func TestDissector(t *testing.T) {
 	for name, size := range map[string]int{"lines": 0, "bytes": 1, "pieces of 7": 7} {
 		t.Run(name, func(t *testing.T) {
-			file := segments(t, size)
+			file := segments(t, conversation, size)
 			for _, script := range []string{"parley.lua", "parley-handout.lua"} {
 				if got := dissect(t, script, file); got != want {
 					t.Errorf("%s: got\n%s\nwant\n%s", script, got, want)
@@ -66,9 +68,18 @@ func TestDissector(t *testing.T) {
 	}
 }
 
-// segments returns a capture of the conversation. A line is a separate segment if size
+// An early or incomplete answer must not shift the later ones. The first of two passes has no TCP fields.
+func TestDissectorStaysInStep(t *testing.T) {
+	const odd = "< cmderr line too long\n> msg the end of that line\n> inbox\n< inbox 3\n> help\n< supported\n"
+	got := dissect(t, "parley.lua", segments(t, odd, 0), "-2")
+	if want := "1|inbox|||||0.001000000\n0|inbox|||3||0.001000000\n1|help|||||0.001000000\n0|supported|||||0.001000000"; !strings.HasSuffix(got, want) {
+		t.Errorf("got\n%s\nwant at the end\n%s", got, want)
+	}
+}
+
+// segments returns a capture of a conversation. A line is a separate segment if size
 // is 0.
-func segments(t *testing.T, size int) []byte {
+func segments(t *testing.T, conversation string, size int) []byte {
 	t.Helper()
 	var file bytes.Buffer
 	w, err := pcapng.NewWriter(&file)
@@ -97,7 +108,7 @@ func segments(t *testing.T, size int) []byte {
 
 // dissect returns the fields of all lines, each on its own line. It runs tshark as nobody:
 // for root, some versions disable scripts.
-func dissect(t *testing.T, script string, capture []byte) string {
+func dissect(t *testing.T, script string, capture []byte, args ...string) string {
 	t.Helper()
 	code, err := os.ReadFile("../../contrib/wireshark/" + script)
 	if err != nil {
@@ -108,19 +119,19 @@ func dissect(t *testing.T, script string, capture []byte) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	path := filepath.Join(dir, script)
-	if err := os.WriteFile(path, code, 0o644); err != nil { //nolint:gosec // read by another user
+	path, file := filepath.Join(dir, script), filepath.Join(dir, "capture")
+	if err := errors.Join(os.WriteFile(path, code, 0o644), os.WriteFile(file, capture, 0o644)); err != nil { //nolint:gosec // read by another user
 		t.Fatal(err)
 	}
 	if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // the same
 		t.Fatal(err)
 	}
-	args := []string{"-r", "-", "-X", "lua_script:" + path, "-Y", "parley", "-T", "fields", "-E", "separator=|", "-E", "aggregator=;"}
+	args = append(args, "-r", file, "-X", "lua_script:"+path, "-T", "fields", "-E", "separator=|", "-E", "aggregator=;")
 	for _, field := range []string{"request", "command", "user", "text", "count", "id", "time"} {
 		args = append(args, "-e", "parley."+field)
 	}
 	cmd := exec.Command("tshark", args...)
-	cmd.Stdin, cmd.Env = bytes.NewReader(capture), append(os.Environ(), "HOME="+dir)
+	cmd.Env = append(os.Environ(), "HOME="+dir)
 	if os.Getuid() == 0 {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	}
@@ -129,7 +140,8 @@ func dissect(t *testing.T, script string, capture []byte) string {
 	if err := cmd.Run(); err != nil || report.Len() > 0 {
 		t.Fatalf("tshark: %v, %s", err, report.String())
 	}
-	return strings.TrimSuffix(out.String(), "\n")
+	// A filter for packets without a line would make tshark provide more fields to the script.
+	return strings.Trim(regexp.MustCompile(`(?m)^\|+\n`).ReplaceAllString(out.String(), ""), "\n")
 }
 
 var route = pcapng.Route{Client: netip.MustParseAddrPort("192.0.2.1:50000"), Server: netip.MustParseAddrPort("192.0.2.2:1300")}
