@@ -33,7 +33,7 @@ public class ChatClient {
         new Action("Read the inbox", this::readInbox, ONLINE),
         new Action("List who is connected", this::listUsers, ONLINE),
         new Action("Try the last command", this::lastCommand, ONLINE),
-        new Action("Quit", () -> { throw new EOFException(); }, EnumSet.allOf(State.class)));
+        new Action("Quit", this::quit, EnumSet.allOf(State.class)));
 
     private final BufferedReader keyboard = new BufferedReader(new InputStreamReader(System.in));
     private final String host;
@@ -55,26 +55,29 @@ public class ChatClient {
 
     /** Shows the menu and runs what the user chooses, until the user quits. */
     void run() {
-        boolean running = true;
-        while (running) {
+        while (true) {
             System.out.println("\nYou are " + currentState.toString().toLowerCase() + ".");
             for (Action action : availableActions) {
                 if (action.states().contains(currentState)) {
                     System.out.println("  " + (availableActions.indexOf(action) + 1) + "  " + action.text());
                 }
             }
-            running = choose();
+            choose();
         }
-        disconnectFromServer();
     }
 
-    /** Runs one action. If it fails, the connection is of no use any more. Returns false to quit. */
-    private boolean choose() {
+    private void quit() {
+        disconnectFromServer();
+        System.exit(0);
+    }
+
+    /** Runs one action. If it fails, the connection is of no use any more. */
+    private void choose() {
         try {
             String choice = ask("Your choice: ").strip();
             if (!choice.matches("[1-9]")) {
                 System.out.println("Type one of the numbers.");
-                return true;
+                return;
             }
             Action action = availableActions.get(Integer.parseInt(choice) - 1);
             if (action.states().contains(currentState)) {
@@ -82,13 +85,10 @@ public class ChatClient {
             } else {
                 System.out.println("This is not possible now.");
             }
-        } catch (EOFException error) {
-            return false;
         } catch (IOException error) {
             System.out.println("Error: " + error.getMessage());
             disconnectFromServer();
         }
-        return true;
     }
 
     /** Asks the user for a line. */
@@ -97,7 +97,7 @@ public class ChatClient {
         System.out.flush();
         String line = keyboard.readLine();
         if (line == null) {
-            throw new EOFException();
+            quit();
         }
         return line;
     }
@@ -173,7 +173,7 @@ public class ChatClient {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int next = input.read(); next != '\n'; next = input.read()) {
             if (next < 0) {
-                throw new IOException("the server has closed the connection");
+                throw new EOFException("the server has closed the connection");
             }
             line.write(next);
         }
