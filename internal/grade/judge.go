@@ -120,8 +120,8 @@ func (j *Job) startsLate() bool {
 	var g Grade
 	g.read(new(Part), filepath.Join(j.Work, reportFile))
 	return !isServer(j.Part) && slices.ContainsFunc(g.results, func(r checkResult) bool {
-		return r.Message == conform.LateStart ||
-			r.Step == 1 && (r.Kind == conform.Timeout || r.Kind == conform.NotConnected) && r.Took >= float64(conform.StartTime.Milliseconds())
+		absent := r.Kind == conform.NotConnected || r.Kind == conform.Timeout && j.Part == conform.Client // only it has a menu
+		return r.Message == conform.LateStart || absent && r.Step == 1 && r.Took >= float64(conform.StartTime.Milliseconds())
 	})
 }
 

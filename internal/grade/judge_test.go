@@ -70,10 +70,16 @@ func TestClientCompilesAtItsStart(t *testing.T) {
 		`"step": 1, "took_ms": 3001`:  final,
 		`"step": 5, "took_ms": 20001`: final,
 
+		`"step": 1, "took_ms": 20001, "id": "sumclient-waits"`:                                                final,
+		`"step": 1, "took_ms": 20001, "id": "sumclient-asks", "kind": "` + string(conform.NotConnected) + `"`: repeated,
+
 		`"step": 5, "message": "it showed nothing within 20s after its start"`: repeated,
 	} {
 		t.Chdir(t.TempDir()) // the judge changes it
 		job := grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Client, Port: 1300}
+		if strings.Contains(result, "sumclient") {
+			job.Part = conform.SumClient
+		}
 		job.Program.Run, job.Limits.Build = "echo compiling; sleep 0.2; touch built{port}", time.Hour
 		text, _ := json.Marshal(job)
 		rest, end := io.Pipe()
