@@ -45,9 +45,7 @@ func (m *model) selectWith(key string) tea.Cmd {
 		p.point(p.cursor)
 	case key == "y", key == "enter":
 		return m.copy()
-	case key == "q":
-		m.resume()
-	// Or a q in "/msg bob ..." would end the selection, and the rest go to everyone. Alt may be Esc: see hasEsc.
+	// Or a y in "/msg bob ..." would end the selection, and the rest go to everyone. Alt may be Esc: see hasEsc.
 	case key == "/", key == "alt+/":
 		m.resume()
 		m.replaceInput("/") // behind a draft, it would be no command

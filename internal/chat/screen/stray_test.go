@@ -104,6 +104,15 @@ func TestRestOfACommandStaysInThePalette(t *testing.T) {
 	}
 }
 
+// A second Enter selects a line of the wire. A letter of the next sentence must not end that.
+func TestSentenceInASelection(t *testing.T) {
+	m := online(80, 12)
+	m.hear("msg", "bob", "hello")
+	if m.keys("<f2><enter>I have a question"); m.tab().input.text() != "" {
+		t.Errorf("Enter would send %q", m.tab().input.text())
+	}
+}
+
 func TestPaletteEndsSelection(t *testing.T) {
 	m := online(80, 12)
 	m.hear("msg", "bob", "hello")
