@@ -117,6 +117,12 @@ func TestTextChangedByHand(t *testing.T) {
 	must(t, err)
 }
 
+func TestAddedColumn(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, "ALTER TABLE message ADD note TEXT; ALTER TABLE state ADD note TEXT; DELETE FROM state")
+	must(t, open(t, history.Options{File: file}).h.Disk().Err)
+}
+
 // A row with an ID above all that were given does not stand in the way.
 //
 // Rules: X-2

@@ -176,7 +176,7 @@ func (l *Log) load() error {
 	err := scan()
 	if errors.Is(err, sql.ErrNoRows) {
 		// A new file does not contain the messages from before its creation.
-		err = errors.Join(l.file.change("INSERT INTO state VALUES (1, ?, 0, ?, 0)", l.given, l.given), scan())
+		err = errors.Join(l.file.change("INSERT INTO state (only, newest, at, lost, erasures) VALUES (1, ?, 0, ?, 0)", l.given, l.given), scan())
 	}
 	if err != nil {
 		return err

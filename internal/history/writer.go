@@ -128,7 +128,7 @@ func (l *Log) retry() {
 // on a disk that is too full for any message.
 func (f *file) rehearse() error {
 	err := f.transactUntil(time.Now(), func(tx *sql.Tx) error {
-		const both = "INSERT INTO message VALUES (NULL, 0, '', printf('%*s', ?, '')); DELETE FROM message WHERE id = last_insert_rowid()"
+		const both = "INSERT INTO message (at, sender, text) VALUES (0, '', printf('%*s', ?, '')); DELETE FROM message WHERE id = last_insert_rowid()"
 		_, err := tx.Exec(both, maxGroup)
 		return err
 	})
