@@ -378,7 +378,11 @@ func (t *ClientT) failIfHung(expected string) {
 // for one.
 func (t *ClientT) whyHung() string {
 	for _, p := range t.peers {
+		mute := p.IsMute() // it may speak after our line
 		if _, unread := p.Peek(); !unread && !p.IsEnded() && p.TrySend("cmderr command not supported\n") && t.Await(grace, t.rig.Reacted) {
+			if mute {
+				return "it waits for a line although it has sent nothing: it does not flush, or it expects a greeting"
+			}
 			return "it waits for another line from the server"
 		}
 	}

@@ -43,6 +43,7 @@ type Conn struct {
 	lines    int   // the complete lines in unread
 	taken    int   // the bytes before unread that its array may still hold
 	partial  int   // the first bytes of unread that have no line end
+	received int   // all bytes so far
 	mayEnd   bool  // the last line was taken without its delimiter
 	end      error // why nothing more will arrive; nil while something may
 	dropped  bool  // the other side ended the connection first
@@ -73,7 +74,7 @@ func (c *Conn) Receive() {
 			c.log.Add(c.Who, Received, string(buf[:n]))
 		}
 		c.mu.Lock()
-		c.unread = append(c.unread, buf[:n]...)
+		c.unread, c.received = append(c.unread, buf[:n]...), c.received+n
 		c.lines += bytes.Count(buf[:n], []byte{c.Delimiter})
 		total := c.log.Unread.Add(int64(n))
 		if err == nil && (c.lines > maxLines || total > maxTotal && len(c.unread) > maxUnread) {
@@ -197,6 +198,13 @@ func (c *Conn) Pending() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return string(c.unread[:c.partial])
+}
+
+// IsMute reports whether no byte has arrived yet.
+func (c *Conn) IsMute() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.received == 0
 }
 
 // IsEnded reports whether the other side has ended the connection.
