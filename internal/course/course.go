@@ -278,6 +278,27 @@ type Program struct {
 	Keys  string `toml:"keys"` // the file for parley check client --keys
 }
 
+// Clean removes the old classes of a part from a project's folder, if javac writes them to build/PART.
+// javac leaves a class that has got another name or package, which would then run instead of the student's code.
+// The build reports a folder that does not work.
+func (p Program) Clean(folder string, part conform.Target) {
+	output := "build/" + string(part)
+	if !strings.HasPrefix(p.Build, "javac ") || !strings.Contains(p.Build, " -d "+output+" ") {
+		return
+	}
+	root, err := os.OpenRoot(folder) // a submission may have links to files of others
+	if err != nil {
+		return
+	}
+	defer func() { _ = root.Close() }()
+	_ = fs.WalkDir(root.FS(), output, func(name string, _ fs.DirEntry, _ error) error {
+		if filepath.Ext(name) == ".class" {
+			_ = root.Remove(name)
+		}
+		return nil
+	})
+}
+
 // Largest is the maximum size of a student's TOML file. The parser runs outside the sandbox, and
 // its memory grows with the square of a key's depth.
 const Largest Size = 4 << 10

@@ -95,6 +95,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 		return Outcome{Problem: "copying the submission failed: " + err.Error()}
 	}
 	if j.Program.Build != "" {
+		j.Program.Clean(box.home, j.Part)
 		if err := j.run(ctx, box, j.Program.Build, &output); err != nil {
 			return Outcome{Problem: "the build failed: " + err.Error(), Printed: ansi.Strip(output.String())}
 		}

@@ -98,6 +98,40 @@ func TestClientCompilesAtItsStart(t *testing.T) {
 	}
 }
 
+// A class from an earlier build must not be graded. A link must not make the judge remove those of others.
+func TestOldClassesAreNotGraded(t *testing.T) {
+	if _, err := exec.LookPath("javac"); err != nil {
+		t.Skip("NOT RUN: ", err)
+	}
+	job := grade.Job{Submission: t.TempDir()}
+	others := t.TempDir()
+	submit(t, others+"/server", "Chat.class", "foreign")
+	for _, job.Part = range []conform.Target{conform.Server, conform.Client} {
+		build := filepath.Join(job.Submission, "build")
+		if job.Part == conform.Client {
+			_ = os.Remove(build)
+			submit(t, build+"/client", "Chat.class", "old")
+		} else if err := os.Symlink(others, build); err != nil {
+			t.Skip("NOT RUN: ", err)
+		}
+		t.Chdir(t.TempDir()) // the judge changes it
+		job.Work, job.Limits.Build = t.TempDir(), time.Hour
+		job.Program.Build = fmt.Sprintf("javac -d build/%s -version", job.Part)
+		text, _ := json.Marshal(job)
+		rest, end := io.Pipe()
+		var classes []string
+		var outcome bytes.Buffer
+		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(text), rest), &outcome, func(context.Context, []string, func([]string) []string) (string, error) {
+			classes, _ = filepath.Glob("build/*/*.class")
+			return "", nil
+		})
+		end.Close()
+		if err != nil || outcome.String() != "{}\n" || (len(classes) == 0) != (job.Part == conform.Client) {
+			t.Errorf("%s: %v are left: %s, %v", job.Part, classes, &outcome, err)
+		}
+	}
+}
+
 // Build tools leave a daemon, which may keep their output open.
 func TestBuildLeavesAProcess(t *testing.T) {
 	opts, _ := options(t)

@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -26,17 +23,6 @@ func Run(ctx context.Context, folder string, command []string, output io.Writer)
 		return err
 	}
 	return nil
-}
-
-// removeClasses removes the classes of an earlier build. javac leaves one that has got another
-// name or package, and it would run instead of the student's code.
-func removeClasses(folder string) {
-	_ = filepath.WalkDir(folder, func(name string, _ fs.DirEntry, _ error) error {
-		if filepath.Ext(name) == ".class" {
-			_ = os.Remove(name) // javac reports a folder that it cannot change
-		}
-		return nil
-	})
 }
 
 // BuildError means that a program cannot be built.

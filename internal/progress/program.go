@@ -74,9 +74,7 @@ func (p *Program) Build(ctx context.Context) error {
 	if err := p.exists(command); err != nil {
 		return err
 	}
-	if output := "build/" + string(p.Part); command[0] == "javac" && strings.Contains(p.Command.Build, " -d "+output+" ") {
-		removeClasses(filepath.Join(p.Folder, output))
-	}
+	p.Command.Clean(p.Folder, p.Part)
 	ctx, cancel := context.WithTimeout(ctx, p.Course.Limits.Build)
 	defer cancel()
 	var output head
