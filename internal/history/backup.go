@@ -32,13 +32,18 @@ func Backup(ctx context.Context, name, to string) (messages int64, err error) {
 }
 
 func backup(ctx context.Context, name, to string) (messages int64, err error) {
-	if isPartOf(name, to) || isPartOf(name, to+Old) || hasLog(to) {
+	if isPartOf(name, to) || isPartOf(name, to+Old) || isInUse(to) {
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
 	if isForeign(to) {
 		return 0, fmt.Errorf("%s is not an earlier backup: choose another name, or delete that file", to)
 	}
 	return replace(ctx, to, name, func(*os.File) error { return nil })
+}
+
+// isInUse reports whether a server may use a file, or its log has changes. A mere reader leaves an empty log.
+func isInUse(name string) bool {
+	return hasLog(name) && (lockByName || logSize(name) > 0 || isHeld(name, ""))
 }
 
 // Restore replaces a history file by the contents of a backup, and returns the number of
@@ -229,7 +234,7 @@ func (l *Log) preserveBackup() error {
 		const newest = "SELECT id, at, (SELECT erasures FROM state) FROM message ORDER BY id DESC LIMIT 1"
 		return f.read.QueryRow(newest).Scan(&id, &at, &erasures)
 	}) == nil
-	if !hasMessages || hasLog(l.opts.Backup) || retention.For > 0 && at < l.now().Add(-retention.For).UnixMilli() {
+	if !hasMessages || isInUse(l.opts.Backup) || retention.For > 0 && at < l.now().Add(-retention.For).UnixMilli() {
 		return nil
 	}
 	var ok bool

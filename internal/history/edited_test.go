@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -115,6 +117,20 @@ func TestTextChangedByHand(t *testing.T) {
 	}
 	_, err := history.Erase(t.Context(), file, "alice")
 	must(t, err)
+}
+
+// A reader leaves an empty log next to a backup that erase has changed.
+func TestBackupAfterALookAtTheLastOne(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux can tell that no server uses the log")
+	}
+	file, backup := stored(t, "one", "two"), stored(t, "one")
+	must(t, os.WriteFile(backup+"-wal", nil, 0o600))
+	_, err := history.Backup(t.Context(), file, backup)
+	must(t, err)
+	if got := exported(t, backup); len(got) != 2 {
+		t.Errorf("the backup has %v", got)
+	}
 }
 
 func TestAddedColumn(t *testing.T) {
