@@ -141,6 +141,17 @@ func TestZoo(t *testing.T) {
 	}
 }
 
+// Programs can break one rule in different ways. The summary must not blame all for the way of the first.
+func TestSummaryOfDifferentFaults(t *testing.T) {
+	b := board.New(0)
+	for i, line := range []string{"\x00\x05sync\n", "sync \n"} { // the first is from Java's writeUTF
+		b.Connect(time.Now(), uint64(i), "chat", "Anonymous1").Received(time.Now(), []byte(line))
+	}
+	if got := fmt.Sprint(look(t, b).Faults); !strings.Contains(got, "P-13 for example: a command begins") {
+		t.Error(got)
+	}
+}
+
 // A student's steps come from all connections with the login, and stay. A tile stays for ten
 // minutes after the end.
 func TestStudents(t *testing.T) {

@@ -57,6 +57,7 @@ func (b *Board) serveState(w http.ResponseWriter, _ *http.Request) {
 
 // summary returns the broken rules, the most common one first.
 func (b *Board) summary() []common {
+	const example = "for example: " // others break the rule in another way
 	all := []common{}
 	for _, t := range b.tiles {
 		for _, f := range t.Faults {
@@ -64,7 +65,9 @@ func (b *Board) summary() []common {
 			if i < 0 {
 				i, all = len(all), append(all, common{fault: f})
 			}
-			all[i].Connections++
+			if all[i].Connections++; all[i].Text != f.Text {
+				all[i].Text = example + strings.TrimPrefix(all[i].Text, example)
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b common) int { return cmp.Compare(b.Connections, a.Connections) })

@@ -22,7 +22,11 @@ func (c *Conversation) command(e *Event, text []byte) {
 		e.find(proto.P30, unsupported(text))
 	}
 	if word := command.Verb.String(); len(text) > len(word) && string(proto.Trim(text)) == word {
-		e.find(proto.P13, "a command without arguments ends with its word; servers drop the space")
+		if text[0] == word[0] {
+			e.find(proto.P13, "a command without arguments ends with its word; servers drop the space")
+		} else {
+			e.find(proto.P13, "a command begins with its word; servers drop spaces and control bytes before it")
+		}
 	}
 	c.polls(e, command.Verb)
 	c.await(e, request{e.At, command, string(text[:min(len(text), 80)])})
