@@ -25,8 +25,9 @@ type link interface {
 	write(iov [][]byte) (n int, all bool, err error)
 	// busy reports whether write must wait for room.
 	busy() bool
-	// retry prepares a write of output that has waited for a while.
-	retry()
+	// retry prepares a write of output that has waited for a while. It reports whether the
+	// peer has acknowledged a byte since the last call.
+	retry() (taken bool)
 	// endStream sends EOF behind the written bytes or, if dropped, discards those that
 	// are not sent yet. close then closes the connection and calls closed in the loop.
 	endStream(dropped bool)
@@ -249,8 +250,8 @@ func (c *Conn) sent(iov [][]byte, n int) {
 	}
 }
 
-// retry is the time between two calls of tryAgain. A byte counts as taken when a write finds its
-// room, so the write timeout may begin that much later.
+// retry is the time between two calls of tryAgain. A byte counts as taken when that call notices
+// it, so the write timeout may begin that much later.
 const retry = time.Second
 
 // lacksRoom reports whether output waits until the kernel reports room.
@@ -269,7 +270,9 @@ func (c *Conn) nextAlarm() time.Time {
 // when there is much, but a slow reader has taken bytes all the time (P-71c).
 func (c *Conn) tryAgain() {
 	if c.lacksRoom() {
-		c.link.retry()
+		if c.link.retry() {
+			c.peer.Acknowledged(c.loop.now)
+		}
 		c.writable = true
 		c.write()
 		c.Touch()

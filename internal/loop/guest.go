@@ -147,7 +147,7 @@ func (g *guest) lags() bool {
 
 func (g *guest) busy() bool { return g.writing }
 
-func (*guest) retry() {} // its writer does that
+func (*guest) retry() bool { return false } // its writer does that
 
 // past is a deadline that has always passed.
 var past = time.Unix(1, 0)

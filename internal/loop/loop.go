@@ -34,6 +34,7 @@ type Peer interface {
 	Disconnect(now time.Time)
 	Dropped() bool
 	Wrote(now time.Time, n int)
+	Acknowledged(now time.Time)
 	Timeout(now time.Time)
 	Deadline() time.Time
 	Output(iov [][]byte) [][]byte

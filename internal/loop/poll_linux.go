@@ -143,6 +143,7 @@ type sock struct {
 	more   bool // read until nothing is left, because short reads no longer mean that
 	passes bool // all connections in the queue of this listener have its options
 	pieces wire.Pieces
+	taken  wire.Receipts
 	conn   *Conn
 
 	listener *net.TCPListener // if not nil, this accepts connections; the reference prevents its closing
@@ -212,10 +213,11 @@ func (s *sock) write(iov [][]byte) (n int, all bool, err error) {
 
 func (*sock) busy() bool { return false }
 
-func (s *sock) retry() {
+func (s *sock) retry() bool {
 	if s.pieces.Retry() {
 		s.pieces.Limit(uintptr(s.fd))
 	}
+	return s.taken.Arrived(uintptr(s.fd))
 }
 
 func (s *sock) endStream(bool) { _ = unix.Shutdown(s.fd, unix.SHUT_WR) }

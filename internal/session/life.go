@@ -235,9 +235,7 @@ func (l *Life) Stop(now time.Time, r Reason) {
 // have no effect (P-75). The peer has one more write timeout for all its output, even if the session
 // was ending already.
 func (l *Life) Expel(now time.Time, r Reason, line string) {
-	if !l.expelled && !l.wrote.IsZero() {
-		l.wrote = now
-	}
+	l.Acknowledged(now) // for the last time
 	l.expelled = true
 	if l.state < Draining {
 		l.Reply(line)
@@ -251,6 +249,14 @@ func (l *Life) Kill(r Reason) {
 	l.drop()
 	l.gone()
 	l.leave()
+}
+
+// Acknowledged reports that the peer has taken bytes, perhaps too few to make room for a write. The
+// write timeout begins again (P-71c), unless the peer is expelled.
+func (l *Life) Acknowledged(now time.Time) {
+	if !l.expelled && !l.wrote.IsZero() {
+		l.wrote = now
+	}
 }
 
 // Wrote reports that the first n bytes of [Life.Output] are sent.

@@ -28,10 +28,11 @@ type Patient struct {
 	read    atomic.Int64 // bytes since the read deadline was set
 	failed  atomic.Bool  // the last read has failed
 
-	mu     sync.Mutex // guards all below
-	limit  time.Time  // the deadline that the caller set; zero is none
-	next   time.Time  // when the present write tries again
-	pieces Pieces
+	mu       sync.Mutex // guards all below
+	limit    time.Time  // the deadline that the caller set; zero is none
+	next     time.Time  // when the present write tries again
+	pieces   Pieces
+	receipts Receipts
 }
 
 // NetConn returns the connection below.
@@ -91,21 +92,32 @@ func (p *Patient) Write(b []byte) (written int, err error) {
 		}
 		n, err := p.Conn.Write(b[written:])
 		if written += n; n > 0 {
-			idle = 0
 			p.adjust(func() bool { return p.pieces.Wrote(n) })
 		}
 		switch {
 		case err == nil:
 		case !errors.Is(err, os.ErrDeadlineExceeded) || p.expired():
 			return written, err
-		case n == 0:
-			if idle++; idle == attempts {
+		default:
+			if p.hasTaken() || n > 0 {
+				idle = 0
+			} else if idle++; idle == attempts {
 				return written, err
 			}
-			p.adjust(p.pieces.Retry)
+			if n == 0 {
+				p.adjust(p.pieces.Retry)
+			}
 		}
 	}
 	return written, nil
+}
+
+// hasTaken reports whether the peer has acknowledged a byte since the last call.
+func (p *Patient) hasTaken() (taken bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.control(func(fd uintptr) { taken = p.receipts.Arrived(fd) })
+	return taken
 }
 
 // adjust changes pieces, and sets the limit of the socket if that is necessary.

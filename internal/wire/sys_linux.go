@@ -53,3 +53,12 @@ func Inherit(listener, fd int) {
 		}
 	}
 }
+
+// acknowledged returns the low bits of how many bytes the peer has acknowledged, or 0.
+func acknowledged(fd int) uint32 {
+	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0
+	}
+	return uint32(info.Bytes_acked)
+}

@@ -11,3 +11,5 @@ func bequeath(uintptr, net.KeepAliveConfig) {}
 func limitUnsent(uintptr, int) {}
 
 func notSent(int) uint32 { return 0 }
+
+func acknowledged(int) uint32 { return 0 }
