@@ -265,7 +265,7 @@ func (l *Loop) Listen(ln *net.TCPListener, serve func(c *Conn, remote netip.Addr
 				return
 			default:
 				l.poller.rest(s)
-				time.AfterFunc(failed(os.NewSyscallError("accept4", errno)), func() { l.Post(func() { l.poller.resume(s) }) })
+				l.resumeLater(s, os.NewSyscallError("accept4", errno), failed)
 				return
 			}
 		}
@@ -274,13 +274,21 @@ func (l *Loop) Listen(ln *net.TCPListener, serve func(c *Conn, remote netip.Addr
 	return err
 }
 
-// rest stops accepting from a listener until resume.
+// rest stops accepting from a listener.
 func (p *poller) rest(s *sock) { _ = unix.EpollCtl(p.fd, unix.EPOLL_CTL_DEL, s.fd, nil) }
 
-func (p *poller) resume(s *sock) {
-	if p.socks[s.fd] == s {
-		_ = p.add(s.fd, unix.EPOLLIN, s.life)
+// resumeLater accepts from a resting listener again, after the pause for err. A lack of memory
+// can make that fail too.
+func (l *Loop) resumeLater(s *sock, err error, failed func(error) time.Duration) {
+	resume := func() {
+		if l.poller.socks[s.fd] != s {
+			return
+		}
+		if err := l.poller.add(s.fd, unix.EPOLLIN, s.life); err != nil {
+			l.resumeLater(s, err, failed)
+		}
 	}
+	time.AfterFunc(failed(err), func() { l.Post(resume) })
 }
 
 // open turns a socket from a listener into a connection.

@@ -1,6 +1,7 @@
 package loop_test
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -44,6 +45,38 @@ func TestUnlistenSharedSocket(t *testing.T) {
 		return strings.Contains(string(info), fmt.Sprintf(" ino:%x ", socket.Ino))
 	}) {
 		t.Error("the socket is still polled")
+	}
+}
+
+// After a failed accept, epoll may refuse the listener too. Without more attempts, its port would stay deaf.
+func TestListenerThatEpollRefuses(t *testing.T) {
+	l, noLoop := loop.New(time.Minute)
+	ln, noListener := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	refused, noFile := os.Open(os.DevNull)
+	if err := errors.Join(noLoop, noListener, noFile); err != nil {
+		t.Fatal(err)
+	}
+	defer refused.Close()
+	go l.Run()
+	defer l.Stop()
+	defer l.Unlisten(ln)
+	fd, failures, third := descriptorOf(ln), 0, make(chan error, 1)
+	err := l.Listen(ln, nil, func(err error) time.Duration {
+		_ = unix.Dup3(int(refused.Fd()), fd, unix.O_CLOEXEC)
+		if failures++; failures == 3 {
+			third <- err
+		}
+		return time.Millisecond
+	})
+	if err := errors.Join(err, unix.Shutdown(fd, unix.SHUT_RD)); err != nil { // now accept fails
+		t.Fatal(err)
+	}
+	select {
+	case err = <-third:
+	case <-time.After(30 * time.Second):
+	}
+	if !errors.Is(err, unix.EPERM) {
+		t.Errorf("the third failure is %v", err)
 	}
 }
 
