@@ -73,6 +73,8 @@ func (l *Log) tendLog() {
 			if _, err := l.file.shrinkLog(); err != nil {
 				if held += tendEvery; held == lockTime && errors.Is(err, errLogInUse) {
 					l.log.Warn("the -wal file grows, because a backup or another program still reads the history", "file", l.opts.File)
+				} else if held == lockTime {
+					l.log.Warn("the -wal file grows, because it cannot be copied into the history", "file", l.opts.File, "error", err)
 				}
 				return
 			}
