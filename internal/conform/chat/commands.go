@@ -180,6 +180,15 @@ func joke(t *conform.ServerT) {
 	}
 }
 
+// jokes returns `joke` for other checks than its own, except in a course. A server may have one
+// joke of two lines, and then chance would decide required points.
+func jokes(t *conform.ServerT) []string {
+	if t.Course() {
+		return nil
+	}
+	return []string{"joke"}
+}
+
 func everyCommandAnswered(t *conform.ServerT) {
 	alice := t.Connect("alice")
 	alice.PassOver(isMessage)
@@ -206,7 +215,7 @@ func allKinds(t *conform.ServerT, name string) []string {
 		private = []string{"users", "privmsg", "privmsg " + name, "privmsg " + t.Name("nobody") + " " + t.Text("hi"), "privmsg " + name + " " + t.Text("hi")}
 	}
 	if t.Step() == conform.ExtraStep {
-		extra = []string{"joke", "async"}
+		extra = append(jokes(t), "async")
 	}
 	kinds = append(kinds, private...)
 	if t.Step() >= loginFrom {
@@ -228,7 +237,7 @@ func answersInOrder(t *conform.ServerT) {
 		kinds = append(kinds, "users")
 	}
 	if t.Step() == conform.ExtraStep {
-		kinds = append(kinds, "joke")
+		kinds = append(kinds, jokes(t)...)
 	}
 	say := "msg " + t.Text("hi")
 	begins := make(map[string]string)

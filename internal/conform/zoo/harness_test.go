@@ -50,10 +50,10 @@ const (
 )
 
 // run runs the checks that opts selects against one program of the zoo, in parley's
-// dialect.
+// dialect by default.
 func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 	t.Helper()
-	opts.Dialect, opts.SpamBlock = conform.DialectParley, cmp.Or(opts.SpamBlock, spamBlock)
+	opts.Dialect, opts.SpamBlock = cmp.Or(opts.Dialect, conform.DialectParley), cmp.Or(opts.SpamBlock, spamBlock)
 	if m.Name == "rounds-to-nearest" || m.Name == "blocks-again-for-less" {
 		opts.SpamBlock = 10 * time.Second // whole seconds hide these mistakes in a short block
 	}

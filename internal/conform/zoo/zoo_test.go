@@ -190,6 +190,21 @@ func TestLoneLF(t *testing.T) {
 	}
 }
 
+// A server picks its jokes by chance, so they must not decide the points of the assignment.
+func TestJokesCostNoRequiredPoints(t *testing.T) {
+	t.Parallel()
+	m, err := zoo.Find("joke-in-two-lines")
+	if err != nil {
+		t.Fatal(err)
+	}
+	opts := conform.Options{Dialect: conform.DialectCourse, Only: []string{"joke", "answers-in-order", "every-command-answered"}}
+	for _, r := range run(t, m, opts).Results {
+		if (r.Status == conform.Passed) == (r.Check.ID == "joke") {
+			t.Error(describe(r))
+		}
+	}
+}
+
 // A client without sync still gets all checks that do not need it.
 func TestOverlookedSync(t *testing.T) {
 	t.Parallel()
