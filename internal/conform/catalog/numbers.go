@@ -61,6 +61,7 @@ func Numbers() []Number {
 				"The 10 s are checked only in sync mode. A warm-up server may take 20 s to close. " +
 				"Buffers on the way hide 64 KiB and 128 KiB, and whether each taken byte restarts the timeout. " +
 				"Large buffers also hide when `recipient busy` is due. " +
+				"On Linux's loopback they hold all that waits for the late reader, so a server passes that would block or drop a partial write. " +
 				"The server's tests cover those, and a congestion.",
 		},
 		{"P-72", []string{"64"}, nil, operator},
