@@ -156,7 +156,9 @@ func noArgumentTaken(t *conform.ServerT) {
 		refusesArgument(t, alice, "users", "users")
 	}
 	if t.Step() == conform.ExtraStep {
-		refusesArgument(t, alice, "joke", "joke")
+		for _, joke := range jokes(t) {
+			refusesArgument(t, alice, joke, joke)
+		}
 		refusesArgument(t, alice, "sync", "modeok")
 		refusesArgument(t, alice, "async", "modeok")
 	}
@@ -262,4 +264,21 @@ func answersInOrder(t *conform.ServerT) {
 		})
 	}
 	alice.Quiet()
+	if t.Course() && t.Step() == conform.ExtraStep {
+		jokeInOrder(t, alice)
+	}
+}
+
+// jokeInOrder looks only at where a joke begins, because its lines may depend on chance.
+func jokeInOrder(t *conform.ServerT, p *conform.Peer) {
+	joke, fence := conform.Matching(`joke .*`, "a joke, before the answer to the next command"), t.Fence()
+	if p.Send("joke"); joke.Is(answer(t, p)) {
+		p.PassOver(func(line string) bool { return !joke.Is(line) && !fence.Is(line) })
+		for range 5 {
+			p.SendTogether("joke", fence.Command)
+			p.Expect(joke)
+			p.Expect(conform.Want{Says: fence.Says, Is: fence.Is})
+		}
+	}
+	p.Ignore()
 }

@@ -190,17 +190,19 @@ func TestLoneLF(t *testing.T) {
 	}
 }
 
-// A server picks its jokes by chance, so they must not decide the points of the assignment.
-func TestJokesCostNoRequiredPoints(t *testing.T) {
+// A server picks its jokes by chance, so their text must not decide required points. Their order does.
+func TestJokesInACourse(t *testing.T) {
 	t.Parallel()
-	m, err := zoo.Find("joke-in-two-lines")
-	if err != nil {
-		t.Fatal(err)
-	}
 	opts := conform.Options{Dialect: conform.DialectCourse, Only: []string{"joke", "answers-in-order", "every-command-answered"}}
-	for _, r := range run(t, m, opts).Results {
-		if (r.Status == conform.Passed) == (r.Check.ID == "joke") {
-			t.Error(describe(r))
+	for _, name := range []string{"joke-in-two-lines", "joke-in-a-thread"} {
+		m, err := zoo.Find(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range run(t, m, opts).Results {
+			if (r.Status == conform.Passed) == (r.Check.ID == m.Check) {
+				t.Error(name, describe(r))
+			}
 		}
 	}
 }
