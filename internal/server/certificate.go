@@ -7,6 +7,7 @@ import (
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -154,12 +155,14 @@ var beginsCertificate = regexp.MustCompile(`(?m)^[^#\n]*-BEGIN CERTIFICATE-`)
 // checkChain finds damage in the text of a chain. The library parses only the first certificate,
 // and skips those that it cannot decode.
 func checkChain(pair *tls.Certificate, text []byte) error {
-	const damaged = "the chain is damaged, so copy it again"
-	if n := len(beginsCertificate.FindAll(text, -1)); n > len(pair.Certificate) {
-		return fmt.Errorf("%s: only %d of its %d certificates can be decoded", damaged, len(pair.Certificate), n)
+	whole, all := 0, len(beginsCertificate.FindAll(text, -1))
+	for _, der := range pair.Certificate { // x509 would refuse some that clients accept, such as old roots
+		if rest, err := asn1.Unmarshal(der, new(asn1.RawValue)); err == nil && len(rest) == 0 {
+			whole++
+		}
 	}
-	if _, err := x509.ParseCertificates(slices.Concat(pair.Certificate...)); err != nil {
-		return fmt.Errorf("%s: %w", damaged, err)
+	if whole < all {
+		return fmt.Errorf("the chain is damaged: only %d of its %d certificates are whole; look for lost lines and byte order marks", whole, all)
 	}
 	return nil
 }

@@ -50,6 +50,7 @@ func TestChains(t *testing.T) {
 		"lost line":      {strings.Join(slices.Delete(strings.Split(good, "\n"), 2, 3), "\n"), "damaged"},
 		"mark":           {"\ufeff" + good, "damaged"},
 		"commented out":  {"#" + strings.ReplaceAll(old, "\n", "\n#"), "<nil>"},
+		"unknown to Go":  {good + "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n", "<nil>"},
 		"expired":        {old, "issuer has expired"},
 		"renewed":        {old + good + old, "<nil>"},
 		"old root":       {issued(t, "issuer", "issuer", -time.Hour), "<nil>"},
