@@ -283,7 +283,7 @@ type Program struct {
 // The build reports a folder that does not work.
 func (p Program) Clean(folder string, part conform.Target) {
 	output := "build/" + string(part)
-	if !strings.HasPrefix(p.Build, "javac ") || !strings.Contains(p.Build, " -d "+output+" ") {
+	if !regexp.MustCompile(`^javac (.* )?-d ` + output + `/?( |$)`).MatchString(p.Build) {
 		return
 	}
 	root, err := os.OpenRoot(folder) // a submission may have links to files of others

@@ -131,7 +131,7 @@ func TestTimeLimits(t *testing.T) {
 // An editor may add a package to a class. Then javac writes it elsewhere, and the old one would be checked.
 func TestBuildLeavesNoOldClass(t *testing.T) {
 	p := &progress.Program{Part: conform.Server, Folder: t.TempDir(), Course: course.Default()}
-	p.Command.Build = "javac -d build/server Chat.java"
+	p.Command.Build = "javac Chat.java -d build/server/"
 	output := filepath.Join(p.Folder, "build", "server")
 	must(t, os.MkdirAll(output, 0o700))
 	write(t, filepath.Join(output, "Chat.class"), "old")
