@@ -61,8 +61,8 @@ func Numbers() []Number {
 				"The 10 s are checked only in sync mode. A warm-up server may take 20 s to close. " +
 				"Buffers on the way hide 64 KiB and 128 KiB, and whether each taken byte restarts the timeout. " +
 				"Large buffers also hide when `recipient busy` is due. " +
-				"On Linux's loopback they hold all that waits for the late reader, so a server passes that would block or drop a partial write. " +
-				"The server's tests cover those, and a congestion.",
+				"The server's tests cover those, and a congestion. " +
+				"On Linux's loopback, buffers hold all that waits for the late reader. So that check misses blocking and partial writes.",
 		},
 		{"P-72", []string{"64"}, nil, operator},
 		{"P-73", []string{"0", "6 s"}, nil, "A check would have to stop a server that others may use. The server's tests cover it."},
