@@ -296,7 +296,7 @@ func TestFollowsWithoutFocus(t *testing.T) {
 	c := s.dial()
 	tb := s.open(1280, 800)
 	tb.run(window + `put("behind")`)
-	for _, part := range [][2]int{{0, 1}, {1, 1000}, {1000, 1001}} {
+	for _, part := range [][2]int{{0, 1}, {1, 400}, {400, 700}, {700, 1000}, {1000, 1001}} { // a busy browser is slow
 		c.lines(part[0], part[1])
 		tb.waitText(fmt.Sprint("line ", part[1]-1))
 	}

@@ -142,7 +142,7 @@ func TestOverlooked(t *testing.T) {
 // check of a time rightly says that it could not decide. It never repeats a failure.
 func decided(t *testing.T, m *zoo.Mistake, opts conform.Options, r conform.Result) conform.Result {
 	t.Helper()
-	opts.Only = []string{m.Check, r.Check.ID}
+	opts.Only = strings.Fields(m.Check + " " + r.Check.ID) // a correct program has no check
 	for retries := 3; retries > 0 && !r.Excused && (r.Status == conform.Remark || r.Status == conform.Skipped); retries-- {
 		t.Log("repeated:", describe(r))
 		for _, again := range run(t, m, opts).Results {
@@ -231,7 +231,7 @@ var (
 	seeds  = flag.Int("seeds", 2, "how often a program must get the same results")
 )
 
-// A correct program passes all checks every time: no check depends on luck.
+// A correct program never fails a check, and passes each one that can decide.
 func TestCorrectServers(t *testing.T) {
 	t.Parallel()
 	for _, target := range []conform.Target{conform.Server, conform.SumServer} {
@@ -268,7 +268,7 @@ func passesEverything(t *testing.T, m *zoo.Mistake, seed uint64) {
 	t.Helper()
 	opts := conform.Options{Seed: seed, SpamBlock: patientBlock}
 	for _, r := range run(t, m, opts).Results {
-		if r.Status != conform.Passed && !r.Excused {
+		if r = decided(t, m, opts, r); r.Status != conform.Passed && !r.Excused {
 			t.Error(describe(r))
 		}
 	}
