@@ -17,14 +17,7 @@ const copyPages = 64
 
 // copyChecked copies a history file into an empty file, and checks all of the copy.
 func copyChecked(ctx context.Context, to *os.File, from string) (messages int64, err error) {
-	err = readOnly(from, func(f *file) error {
-		if hasLog(f.name) {
-			return f.copyTo(ctx, &paced{history: f.name, file: to})
-		}
-		stop := keepSyncing(to)
-		_, err := f.read.ExecContext(ctx, "VACUUM INTO ?", uri(to.Name()))
-		return cmp.Or(err, stop())
-	})
+	err = readOnly(from, func(f *file) error { return f.copyTo(ctx, &paced{history: f.name, file: to}) })
 	if err != nil {
 		return 0, err
 	}
@@ -37,24 +30,6 @@ func copyChecked(ctx context.Context, to *os.File, from string) (messages int64,
 		err = fmt.Errorf("it is damaged: %s", found)
 	}
 	return messages, err
-}
-
-// keepSyncing syncs a file again and again, until stop. If the disk got a large copy all at once,
-// the commits of a server with another file on that disk would wait behind it.
-func keepSyncing(f *os.File) (stop func() error) {
-	result := make(chan error)
-	go func() {
-		var err error // the system reports a failure only once
-		for {
-			select {
-			case <-time.After(groupTime):
-				err = cmp.Or(err, syncData(f))
-			case result <- err:
-				return
-			}
-		}
-	}()
-	return func() error { return <-result }
 }
 
 // Paced returns a writer for an export of the history file name. If out is a file on the same disk, it
