@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"crypto/ecdsa"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/asn1"
@@ -97,7 +99,7 @@ func (c *certificate) load() error {
 	if err := cmp.Or(chainErr, keyErr, err); err != nil {
 		return fmt.Errorf("%s and %s: %w", c.certFile, c.keyFile, err)
 	}
-	err = checkChain(&pair, chain)
+	err = cmp.Or(checkChain(&pair, chain), checkKey(pair.Leaf.PublicKey))
 	// The expiry of the one in use must not prevent a reload of other settings.
 	if old := c.current.Load(); old == nil || !slices.EqualFunc(old.Certificate, pair.Certificate, bytes.Equal) {
 		err = cmp.Or(err, checkExpiry(&pair, time.Now()))
@@ -163,6 +165,21 @@ func checkChain(pair *tls.Certificate, text []byte) error {
 	}
 	if whole < all {
 		return fmt.Errorf("the chain is damaged: only %d of its %d certificates are whole; look for lost lines and byte order marks", whole, all)
+	}
+	return nil
+}
+
+// checkKey finds a key that the library loads, but refuses in each handshake.
+func checkKey(public crypto.PublicKey) error {
+	var short bool
+	switch key := public.(type) {
+	case *rsa.PublicKey:
+		short = key.N.BitLen() < 1024
+	case *ecdsa.PublicKey:
+		short = key.Params().BitSize < 256
+	}
+	if short {
+		return errors.New("the key is too short: use P-256, or RSA with 2,048 bits")
 	}
 	return nil
 }

@@ -1,8 +1,12 @@
 package server
 
 import (
+	"crypto"
+	"crypto/ecdsa"
 	"crypto/ed25519"
+	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -30,9 +34,9 @@ func issued(t *testing.T, name, issuer string, life time.Duration) string {
 }
 
 // useChain loads one file with the key and a chain.
-func useChain(t *testing.T, chain string) (*certificate, error) {
+func useChain(t *testing.T, private crypto.Signer, chain string) (*certificate, error) {
 	t.Helper()
-	key, _ := x509.MarshalPKCS8PrivateKey(chainKey)
+	key, _ := x509.MarshalPKCS8PrivateKey(private)
 	file := filepath.Join(t.TempDir(), "both.pem")
 	if err := os.WriteFile(file, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), chain...), 0o600); err != nil {
 		t.Fatal(err)
@@ -56,7 +60,7 @@ func TestChains(t *testing.T) {
 		"old root":       {issued(t, "issuer", "issuer", -time.Hour), "<nil>"},
 		"old cross-sign": {good + issued(t, "root", "older root", -time.Hour), "<nil>"},
 	} {
-		if _, err := useChain(t, issued(t, "chat", "issuer", time.Hour)+c.rest); !strings.Contains(fmt.Sprint(err), c.want) {
+		if _, err := useChain(t, chainKey, issued(t, "chat", "issuer", time.Hour)+c.rest); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want %s", name, err, c.want)
 		}
 	}
@@ -65,7 +69,7 @@ func TestChains(t *testing.T) {
 // Health and the metric report it. A reload still works, or nobody could withdraw a token.
 func TestChainExpiresInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, err := useChain(t, issued(t, "chat", "issuer", 3*time.Hour)+issued(t, "issuer", "root", time.Hour))
+		c, err := useChain(t, chainKey, issued(t, "chat", "issuer", 3*time.Hour)+issued(t, "issuer", "root", time.Hour))
 		if left := int64((&Server{certificate: c}).expiry()) - time.Now().Unix(); err != nil || left != 3600 {
 			t.Errorf("%d s are left: %v", left, err)
 		}
@@ -79,4 +83,19 @@ func TestChainExpiresInUse(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The library loads these keys, but no handshake works with them.
+func TestShortKeys(t *testing.T) {
+	t.Setenv("GODEBUG", "rsa1024min=0")
+	rsa512, _ := rsa.GenerateKey(rand.Reader, 512)
+	p224, _ := ecdsa.GenerateKey(elliptic.P224(), rand.Reader)
+	for _, key := range []crypto.Signer{rsa512, p224} {
+		template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}
+		der, _ := x509.CreateCertificate(rand.Reader, template, template, key.Public(), chainKey)
+		_, err := useChain(t, key, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
+		if !strings.Contains(fmt.Sprint(err), "too short") {
+			t.Errorf("%T: got %v", key, err)
+		}
+	}
 }
