@@ -373,6 +373,9 @@ func TestLastMessageDeleted(t *testing.T) {
 	if page := history(t, two, proto.Page{N: 10}); !strings.HasPrefix(page, "history 1\n") {
 		t.Errorf("got %q", page)
 	}
+	if err := a.whispers(join(t, two).name, "psst"); err != nil {
+		t.Error(err)
+	}
 }
 
 // Messages that the stream drops before a node gets them are a gap there, with or without a partition.

@@ -248,7 +248,23 @@ func (l *link) measure() error {
 		r.first = idOf(r.base, max(has.First, 1))
 		r.delivered.move(at)
 	})
-	return l.fill(has.Last)
+	if err := l.fill(has.Last); err != nil {
+		return err
+	}
+	return l.passDeleted(has.Last)
+}
+
+// passDeleted writes an empty block if an operator has deleted the last one before we got it. Private
+// messages from nodes that have it would wait for it in vain (P-80).
+func (l *link) passDeleted(last uint64) error {
+	if last <= l.room.delivered.now() {
+		return nil
+	}
+	newest, err := l.newest(Messages, "")
+	if err == nil && newest.Sequence < last {
+		_, err = l.append(Messages, Entry{})
+	}
+	return err
 }
 
 // fill uses up the sequences of entries that NATS has lost: our members have seen the IDs of
