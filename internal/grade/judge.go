@@ -1,12 +1,14 @@
 package grade
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -290,17 +292,30 @@ func (b *box) adopt(submission string) error {
 
 // copyTimes gives the files in a folder the times of their originals. Otherwise make would take an
 // old program for as new as its source.
+//
+// A zip file from another time zone has times in the future, with which some build tools never end.
+// They move into a second that has passed, and keep their order.
 func copyTimes(folder string, originals fs.FS) error {
-	return fs.WalkDir(originals, ".", func(name string, entry fs.DirEntry, err error) error {
+	times := make(map[string]time.Time)
+	err := fs.WalkDir(originals, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
 		info, err := entry.Info()
-		if err != nil || info.ModTime().After(time.Now()) { // some build tools never end with such files
-			return err
+		if err == nil {
+			times[name] = info.ModTime()
 		}
-		return os.Chtimes(filepath.Join(folder, name), time.Time{}, info.ModTime())
+		return err
 	})
+	recently := time.Now().Add(-2 * time.Second)
+	order := slices.SortedFunc(maps.Values(times), time.Time.Compare)
+	for name, at := range times {
+		if rank, _ := slices.BinarySearchFunc(order, at, time.Time.Compare); at.After(recently) {
+			at = recently.Add(time.Second * time.Duration(rank) / time.Duration(len(order)))
+		}
+		err = cmp.Or(err, os.Chtimes(filepath.Join(folder, name), time.Time{}, at))
+	}
+	return err
 }
 
 // copyOut copies a small file out of the box. The program may have replaced it by a link

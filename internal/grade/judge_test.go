@@ -146,14 +146,19 @@ func TestCopyKeepsTimes(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("it needs a shell")
 	}
-	opts, _ := options(t)
-	alice := filepath.Join(opts.Folder, "alice")
-	submit(t, alice, "project.toml", runs+"build = 'test main.c -nt old'", "main.c", "", "old", "", "report.json", report(conform.Passed, ""))
-	if err := os.Chtimes(filepath.Join(alice, "old"), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
-		t.Fatal(err)
-	}
-	if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
-		t.Errorf("got %+v, %v", class, err)
+	const build = "build = 'touch now && test main.c -nt old && test ! main.c -nt now'"
+	for _, ahead := range []time.Duration{0, time.Minute, 9 * time.Hour} { // a zip file knows no time zone
+		opts, _ := options(t)
+		alice := filepath.Join(opts.Folder, "alice")
+		submit(t, alice, "project.toml", runs+build, "main.c", "", "old", "", "report.json", report(conform.Passed, ""))
+		for name, age := range map[string]time.Duration{"main.c": 0, "old": time.Hour} {
+			if err := os.Chtimes(filepath.Join(alice, name), time.Time{}, time.Now().Add(ahead-age)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Points == nil {
+			t.Errorf("%v ahead: got %+v, %v", ahead, class, err)
+		}
 	}
 }
 
