@@ -43,6 +43,7 @@ var crowdChecks = []*conform.Check{
 		TestServer: func(t *conform.ServerT) {
 			p, other := t.Connect("alice"), t.Connect("bob")
 			p.SendParts("12+")
+			p.LetRead() // Node takes a reset that comes with data for an ordinary end
 			p.Reset()
 			ask(other, "3+4", "7")
 			servesOthers(t)
