@@ -174,9 +174,9 @@ func (r *Result) blameInvisible() {
 	case r.quotes(BOM) && (r.Cause == "" || strings.Contains(r.Message, Quote(BOM))):
 		r.Cause = "it sends a byte order mark: in C#, use new UTF8Encoding(false) instead of Encoding.UTF8"
 		r.Habit = cmp.Or(r.Habit, &Habit{Says: "the byte order mark", Read: without(BOM)})
-	case r.quotes("\x00") && r.Cause == "" && r.Kind == WrongLine && r.Check.TestServer != nil && r.Habit == nil:
+	case r.quotes("\x00") && r.Cause == "" && r.Kind == WrongLine && (r.Habit == nil || r.Check.TestServer == nil):
 		r.Cause = "it sends a NUL, as at the end of a C string: send only strlen() bytes"
-		r.Habit = &Habit{Says: "each NUL before a line", Read: without("\x00")}
+		r.Habit = &Habit{Says: "each NUL before a line", Read: without("\x00")} // a client's survey finds only "the wrong login"
 	}
 }
 

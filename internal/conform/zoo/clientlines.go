@@ -45,6 +45,8 @@ func (c *menuClient) send(command, arguments string) error {
 		end = "\r\n"
 	case c.has("client-writes-two-newlines"):
 		end = "\n\n"
+	case c.has("client-writes-a-nul"):
+		end = "\n\x00"
 	case c.has("client-writes-latin1"):
 		line = latin1(line)
 	}

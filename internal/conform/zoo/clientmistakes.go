@@ -11,6 +11,7 @@ var clientFlaws = []flaw{
 	{"client-writes-two-newlines", proto.P5, "client-no-empty-lines", "ends its commands with two newlines"},
 	{"client-adds-a-space", proto.P13, "client-bare-commands", "adds a space after a command without arguments"},
 	{"client-appends-null", proto.P41, "client-sync", "sends null as the argument of a command that has none"},
+	{"client-writes-a-nul", proto.P22, "client-login", "also sends the NUL at the end of each C string"},
 	{"client-buffer-of-20", proto.P24, "client-login-refused", "reads at most 20 bytes of an answer, and takes the rest for the next one"},
 	{"client-buffer-of-100", proto.P8, "client-users-many", "stores 100 bytes of a line and drops the rest"},
 	{"client-line-limit", proto.P8, "client-long-line", "reads lines of up to 64 KiB, as Go's Scanner does"},

@@ -77,7 +77,7 @@ var overlooked = []string{
 	"sum-greets", "sum-prompts", "sum-writes-crlf", "sum-writes-two-newlines", "sum-writes-point-zero", "sum-repeats-the-request",
 	"sum-writes-a-space", "sum-writes-a-bom", "sumclient-adds-spaces", "writes-a-nul", "name-and-colon", "client-appends-null",
 	"client-connects-once", "client-shouts-login", "client-logs-in-twice", "client-asks-for-messages", "client-hides-senders",
-	"client-sync-without-newline", "sumclient-writes-a-bom",
+	"client-sync-without-newline", "sumclient-writes-a-bom", "client-writes-a-nul",
 }
 
 // uncounted has the mistakes of that kind that also leave out the number in msgok. Checks of the
