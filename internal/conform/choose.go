@@ -49,9 +49,13 @@ func (t *ClientT) ChooseWhile(meanwhile func(), action string, args ...string) {
 		t.firstMenu = t.Screen()
 	}
 	lines := slices.Collect(strings.Lines(keys))
-	for _, line := range lines[:len(lines)-1] {
+	for i, line := range lines[:len(lines)-1] {
 		t.enter(line)
-		t.awaitQuestion()
+		if slices.Contains(args, strings.TrimSuffix(lines[i+1], "\n")) {
+			t.awaitField(field{action, i})
+		} else {
+			t.awaitQuestion()
+		}
 	}
 	meanwhile()
 	t.enter(lines[len(lines)-1])
@@ -142,6 +146,24 @@ func (t *ClientT) awaitQuestion() {
 	t.await(reaction, t.hasReacted)
 	t.awaitRead()
 	t.awaitQuiet(pause)
+}
+
+// field is the question for an argument, after a line of an action's keys.
+type field struct {
+	action string
+	line   int
+}
+
+// awaitField is awaitQuestion before an argument. The command cannot come yet, so queries get their
+// answers. If the menu's prompt is an unfinished line, a finished one may be a heading before a pause.
+func (t *ClientT) awaitField(f field) {
+	t.Await(reaction, t.hasReacted)
+	t.awaitRead()
+	_, promptless := t.run.promptlessFields.Load(f)
+	asks := func() bool { return promptless || !isUnfinished(t.firstMenu) || isUnfinished(t.Screen()[t.typedAt:]) }
+	if t.awaitPrompt(pause, asks); !asks() {
+		t.run.promptlessFields.Store(f, true)
+	}
 }
 
 // hasReacted does not count an echo of the last keys. .NET shows them itself, before the program gets them.

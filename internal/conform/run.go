@@ -89,7 +89,8 @@ type run struct {
 	fence    atomic.Pointer[Fence]
 	eof      eofWatch
 
-	promptless atomic.Bool // a client's first menu has ended with a line feed, so later starts do not wait
+	promptless       atomic.Bool // a client's first menu has ended with a line feed, so later starts do not wait
+	promptlessFields sync.Map    // the same for each field
 
 	mu      sync.Mutex // guards all below
 	results map[string]Result

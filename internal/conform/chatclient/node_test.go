@@ -102,6 +102,16 @@ func TestWelcomeBeforeAPause(t *testing.T) {
 	nodePasses(t, "console.log('Welcome');"+busy, "client-connect")
 }
 
+// The checker types an argument only when its question has come.
+func TestQueryBeforeAQuestion(t *testing.T) {
+	nodePasses(t, strings.Replace(busy, "'3') {", "'3') { await ask('users');", 1), "client-login")
+}
+
+func TestPauseBeforeAQuestion(t *testing.T) {
+	const pause = "console.log('Login'); await require('timers/promises').setTimeout(300);"
+	nodePasses(t, strings.Replace(busy, "'3') {", "'3') {"+pause, 1), "client-login")
+}
+
 func nodePasses(t *testing.T, script string, checks ...string) {
 	t.Helper()
 	if _, err := exec.LookPath("node"); err != nil {
