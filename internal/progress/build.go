@@ -6,6 +6,7 @@ import (
 	"io"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,6 +39,9 @@ var place = regexp.MustCompile(`^\S[^:]*(:\[?\d+[:,]|\(\d+,\d+\): )`)
 
 var noError = regexp.MustCompile(`: warning|: note|^\[(WARNING|INFO)\]`)
 
+// failure begins an error without a place: of Maven, Gradle, Cargo or javac, and CMake.
+var failure = regexp.MustCompile(`^(\[ERROR\]|FAILURE|error\b|CMake Error)`)
+
 // First returns the first error of the compiler. Later ones often follow from it.
 func (e *BuildError) First() string {
 	const most = 12
@@ -51,6 +55,13 @@ func (e *BuildError) First() string {
 			lines, found = nil, !noError.MatchString(line)
 		}
 		lines = append(lines, line)
+	}
+	if !found { // a linker or a build tool has failed, after its progress
+		from := slices.IndexFunc(lines, failure.MatchString)
+		if from < 0 {
+			from = max(len(lines)-most, 0)
+		}
+		lines = lines[from:]
 	}
 	return strings.TrimSpace(strings.Join(lines[:min(len(lines), most)], ""))
 }

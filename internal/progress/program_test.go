@@ -46,8 +46,10 @@ func TestFirstErrorOfBuildTools(t *testing.T) {
 	for want, printed := range map[string]string{
 		"[ERROR] /a/Chat.java:[12,5] first": "[INFO] Scanning\n[WARNING] /a/Chat.java:[2,1] old\n" +
 			"[\x1b[1;31mERROR\x1b[m] /a/Chat.java:[12,5] first\n[ERROR] /a/Chat.java:[13,5] second\n",
-		"A.java:4: error\nf(0, n);":      "A.java:4: error\nf(0, n);\n",
-		"/a/Chat.cs(12,5): error CS1002": "Restored\n/a/Chat.cs(2,1): warning CS0168\n/a/Chat.cs(12,5): error CS1002\n/a/Chat.cs(13,5): error CS1513\n",
+		"[ERROR] invalid target release":                        strings.Repeat("[INFO] step\n", 20) + "[ERROR] invalid target release\n",
+		strings.Repeat("-- step\n", 11) + "undefined reference": strings.Repeat("-- step\n", 20) + "undefined reference\n",
+		"A.java:4: error\nf(0, n);":                             "A.java:4: error\nf(0, n);\n",
+		"/a/Chat.cs(12,5): error CS1002":                        "Restored\n/a/Chat.cs(2,1): warning CS0168\n/a/Chat.cs(12,5): error CS1002\n/a/Chat.cs(13,5): error CS1513\n",
 	} {
 		if got := (&progress.BuildError{Printed: printed}).First(); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -23,7 +23,9 @@ var (
 	extensions = []string{
 		".toml", ".py", ".java", ".go", ".mod", ".c", ".h", ".cc", ".cpp", ".hpp", ".cs", ".fs", ".rs",
 		".js", ".mjs", ".ts", ".kt", ".scala", ".rb", ".php", ".swift", ".zig", ".hs", ".ex", ".exs", ".lua", ".pl", ".sh",
+		".csproj", ".gradle", ".kts",
 	}
+	settings  = []string{"pom.xml", "CMakeLists.txt"} // not Makefile, which a build may write
 	generated = strings.Fields("build target obj out dist venv node_modules __pycache__")
 )
 
@@ -35,7 +37,7 @@ func scan(folder string) sources {
 		if d == nil || d.IsDir() && (isHidden || slices.Contains(generated, d.Name())) {
 			return fs.SkipDir
 		}
-		if isHidden || !slices.Contains(extensions, path.Ext(name)) {
+		if isHidden || !slices.Contains(extensions, path.Ext(name)) && !slices.Contains(settings, d.Name()) {
 			return nil
 		}
 		if info, err := d.Info(); err == nil {
