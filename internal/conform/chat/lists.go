@@ -53,6 +53,7 @@ var lists = []*conform.Check{
 		TestServer: func(t *conform.ServerT) {
 			usersGone(t, func(p *conform.Peer) {
 				p.SendParts("msg never " + t.Name("sent"))
+				p.LetRead() // Node takes a reset that comes with data for an ordinary end
 				p.Reset()
 			})
 		},
