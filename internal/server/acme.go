@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -64,6 +65,17 @@ func (a ACME) folder() string {
 type cache struct {
 	autocert.DirCache
 	log *slog.Logger
+}
+
+// Get implements [autocert.Cache]. A file that is empty or cut counts as missing, so autocert replaces it.
+// Otherwise all renewals would fail in silence.
+func (c cache) Get(ctx context.Context, name string) ([]byte, error) {
+	data, err := c.DirCache.Get(ctx, name)
+	if block, _ := pem.Decode(data); err == nil && block == nil {
+		c.log.Warn("a file in --acme-cache is damaged, and will be replaced", "file", name)
+		return nil, autocert.ErrCacheMiss
+	}
+	return data, err
 }
 
 // Put implements [autocert.Cache].
