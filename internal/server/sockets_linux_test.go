@@ -69,16 +69,16 @@ func checkListeners(t *testing.T, inherited, multipath bool) {
 			if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil { // from now on it is accepted
 				t.Fatal(err)
 			}
-			checkSocket(t, farEnd(t, p.LocalAddr().(*net.TCPAddr)))
+			checkSocket(t, multipath, farEnd(t, p.LocalAddr().(*net.TCPAddr)))
 			if inherited {
-				checkSocket(t, farEnd(t, early[addrs[service]].LocalAddr().(*net.TCPAddr)))
+				checkSocket(t, multipath, farEnd(t, early[addrs[service]].LocalAddr().(*net.TCPAddr)))
 			}
 		})
 	}
 }
 
 // checkSocket reads every option back that is set on purpose.
-func checkSocket(t *testing.T, fd int) {
+func checkSocket(t *testing.T, multipath bool, fd int) {
 	t.Helper()
 	for name, o := range map[string]struct{ level, option, want int }{
 		"SO_REUSEADDR":                     {unix.SOL_SOCKET, unix.SO_REUSEADDR, 1},
@@ -88,9 +88,13 @@ func checkSocket(t *testing.T, fd int) {
 		"TCP_KEEPCNT":                      {unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 5},
 		"TCP_USER_TIMEOUT, which we avoid": {unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 0},
 		"TCP_NODELAY":                      {unix.IPPROTO_TCP, unix.TCP_NODELAY, 1},
+		"TCP_THIN_LINEAR_TIMEOUTS":         {unix.IPPROTO_TCP, unix.TCP_THIN_LINEAR_TIMEOUTS, 1},
 		"TCP_NOTSENT_LOWAT":                {unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, 128 << 10},
 		"SO_RCVBUF":                        {unix.SOL_SOCKET, unix.SO_RCVBUF, 256 << 10},
 	} {
+		if multipath && o.option == unix.TCP_THIN_LINEAR_TIMEOUTS { // its listeners do not pass that on
+			continue
+		}
 		if got, err := unix.GetsockoptInt(fd, o.level, o.option); got != o.want || err != nil {
 			t.Errorf("%s is %d, want %d (%v)", name, got, o.want, err)
 		}

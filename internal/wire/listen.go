@@ -50,7 +50,7 @@ func Adopt(ln *net.TCPListener, silence time.Duration) (*Listener, error) {
 
 // setOptions sets the options that accepted connections inherit from their listener.
 func (l *Listener) setOptions(fd uintptr) {
-	boundBuffers(fd)
+	tune(fd)
 	bequeath(fd, l.keepAlive)
 }
 
@@ -72,7 +72,7 @@ func (l *Listener) AcceptTCP() (*net.TCPConn, error) {
 	}
 	_ = conn.SetKeepAliveConfig(l.keepAlive) // if the connection is broken, the first read reports it
 	if raw, err := conn.SyscallConn(); err == nil {
-		_ = raw.Control(boundBuffers) // it may have arrived before Adopt
+		_ = raw.Control(tune) // it may have arrived before Adopt
 	}
 	return conn, nil
 }

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func boundBuffers(fd uintptr) {
+func tune(fd uintptr) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, unsent)
 }
 

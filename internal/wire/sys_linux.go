@@ -15,10 +15,11 @@ func limitUnsent(fd uintptr, size int) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, size)
 }
 
-// boundBuffers sets the limits if the kernel knows them; parley also works without.
-func boundBuffers(fd uintptr) {
+// tune limits the buffers and hastens retransmissions, if the kernel can; parley also works without.
+func tune(fd uintptr) {
 	limitUnsent(fd, unsent)
 	boundUnread(int(fd))
+	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_THIN_LINEAR_TIMEOUTS, 1) // decision 27
 }
 
 func boundUnread(fd int) {
@@ -43,8 +44,10 @@ func bequeath(fd uintptr, keepAlive net.KeepAliveConfig) {
 func Inherit(listener, fd int) {
 	boundUnread(fd)
 	for level, names := range map[int][]int{
-		unix.SOL_SOCKET:  {unix.SO_KEEPALIVE},
-		unix.IPPROTO_TCP: {unix.TCP_KEEPIDLE, unix.TCP_KEEPINTVL, unix.TCP_KEEPCNT, unix.TCP_NODELAY, unix.TCP_NOTSENT_LOWAT},
+		unix.SOL_SOCKET: {unix.SO_KEEPALIVE},
+		unix.IPPROTO_TCP: {
+			unix.TCP_KEEPIDLE, unix.TCP_KEEPINTVL, unix.TCP_KEEPCNT, unix.TCP_NODELAY, unix.TCP_NOTSENT_LOWAT, unix.TCP_THIN_LINEAR_TIMEOUTS,
+		},
 	} {
 		for _, name := range names {
 			if value, err := unix.GetsockoptInt(listener, level, name); err == nil {

@@ -4,8 +4,8 @@ package wire
 
 import "time"
 
-// boundBuffers does nothing: this system has no such limit that we know of.
-func boundBuffers(uintptr) {}
+// tune does nothing: this system has no such options that we know of.
+func tune(uintptr) {}
 
-// BoundRetransmission does nothing: this system has no such limit that we know of.
+// BoundRetransmission does nothing: this system has no such options that we know of.
 func BoundRetransmission(uintptr, time.Duration) {}

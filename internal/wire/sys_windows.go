@@ -8,8 +8,8 @@ import (
 // tcpMaxRT is TCP_MAXRT of ws2ipdef.h, which package syscall does not have.
 const tcpMaxRT = 5
 
-// boundBuffers does nothing: Windows has no such limit.
-func boundBuffers(uintptr) {}
+// tune does nothing: Windows has no such options.
+func tune(uintptr) {}
 
 // BoundRetransmission has the kernel break a connection whose peer acknowledges nothing
 // for the time of silence.
