@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"parley/internal/conform"
+	"parley/internal/conform/rig"
 )
 
 // busy is a client for Node that logs in. Before each menu it pauses, and reads its inbox. Its
@@ -112,14 +113,53 @@ func TestPauseBeforeAQuestion(t *testing.T) {
 	nodePasses(t, strings.Replace(busy, "'3') {", "'3') {"+pause, 1), "client-login")
 }
 
-func nodePasses(t *testing.T, script string, checks ...string) {
+// The checks of line ends answer no query. Later checks must still wait for the question.
+func TestUnansweredQueryBeforeAQuestion(t *testing.T) {
+	const private = `if (choice == '4') {
+		console.log(await ask('msg ' + await keys.question('Text: ')));
+	} else if (choice == '7') {
+		console.log(await ask('users'));
+	} else if (choice == '5') {
+		console.log('Online');
+		await require('timers/promises').setTimeout(100);
+		await ask('users');
+		await ask('privmsg ' + await keys.question('To: ') + ' ' + await keys.question('Text: '));
+	} else if (choice == '3')`
+	script := strings.NewReplacer("if (choice == '3')", private, "if (socket) await ask('inbox');", "").Replace(busy)
+	for _, r := range run(t, conform.Options{Programs: inTurn{node(t, script)}, Only: []string{"client-line-end", "client-private"}}).Results {
+		if r.Status != conform.Passed {
+			t.Error(describe(r))
+		}
+	}
+}
+
+// inTurn runs one check at a time.
+type inTurn struct{ rig.Programs }
+
+func (inTurn) Together() bool { return false }
+
+// A sync before the question for a name is no query, and its client is not asynchronous.
+func TestSyncBeforeAQuestion(t *testing.T) {
+	script := strings.NewReplacer("await ask('sync');", "", "if (socket) await ask('inbox');", "",
+		"'3') {", "'3') { console.log(await ask('sync')); await answers.next();").Replace(busy)
+	results := run(t, conform.Options{Programs: node(t, script), Only: []string{"client-sync"}, Once: true}).Results
+	if r := results[len(results)-1]; r.Status != conform.Failed {
+		t.Error(describe(r))
+	}
+}
+
+func node(t *testing.T, script string) rig.Programs {
 	t.Helper()
 	if _, err := exec.LookPath("node"); err != nil {
 		t.Skip("NOT RUN: the client needs the program node (Debian: nodejs)")
 	}
 	t.Parallel()
-	program := started(t, "node", "-e", script, "{host}", "{port}")
-	for _, r := range run(t, conform.Options{Programs: program, Only: checks}).Results {
+	return started(t, "node", "-e", script, "{host}", "{port}")
+}
+
+func nodePasses(t *testing.T, script string, checks ...string) {
+	t.Helper()
+	for _, r := range run(t, conform.Options{Programs: node(t, script), Only: checks}).Results {
 		if r.Status == conform.Failed || r.Status == conform.Skipped {
 			t.Error(describe(r))
 		}

@@ -81,6 +81,7 @@ func sync(t *conform.ClientT) {
 	if t.Step() >= stepLogin {
 		t.Note("“sync” does not come. If the client works without it, the other checks can continue.")
 		name := user(t)
+		p.Answer(func(line string) (string, bool) { return queries[strings.TrimSpace(line)], isQuery(line) }) // not a late sync
 		t.Choose("login", name)
 		if line, ok := p.Line(t.Timeout()); ok && sends("login "+name).Is(line) {
 			if p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
