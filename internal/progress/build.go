@@ -39,8 +39,8 @@ var place = regexp.MustCompile(`^\S[^:]*(:\[?\d+[:,]|\(\d+,\d+\): )`)
 
 var noError = regexp.MustCompile(`: warning|: note|^\[(WARNING|INFO)\]`)
 
-// failure begins an error without a place: of Maven, Gradle, Cargo or javac, and CMake.
-var failure = regexp.MustCompile(`^(\[ERROR\]|FAILURE|error\b|CMake Error)`)
+// failure begins an error without a place: of Maven, Gradle, Cargo or javac, CMake, and the linker.
+var failure = regexp.MustCompile(`^(\[ERROR\]|FAILURE|error\b|CMake Error|\S*\bld: )`)
 
 // First returns the first error of the compiler. Later ones often follow from it.
 func (e *BuildError) First() string {

@@ -48,6 +48,7 @@ func TestFirstErrorOfBuildTools(t *testing.T) {
 			"[\x1b[1;31mERROR\x1b[m] /a/Chat.java:[12,5] first\n[ERROR] /a/Chat.java:[13,5] second\n",
 		"[ERROR] invalid target release":                        strings.Repeat("[INFO] step\n", 20) + "[ERROR] invalid target release\n",
 		strings.Repeat("-- step\n", 11) + "undefined reference": strings.Repeat("-- step\n", 20) + "undefined reference\n",
+		"/usr/bin/ld: main" + strings.Repeat("\nmore", 11):      "/usr/bin/ld: main" + strings.Repeat("\nmore", 20),
 		"A.java:4: error\nf(0, n);":                             "A.java:4: error\nf(0, n);\n",
 		"/a/Chat.cs(12,5): error CS1002":                        "Restored\n/a/Chat.cs(2,1): warning CS0168\n/a/Chat.cs(12,5): error CS1002\n/a/Chat.cs(13,5): error CS1513\n",
 	} {
