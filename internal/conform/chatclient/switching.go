@@ -78,21 +78,28 @@ func sync(t *conform.ClientT) {
 		}
 		t.FailBecause(cause, conform.WrongLine, expected, "it sent %s", conform.Quote(line+"\n"))
 	}
-	if t.Step() >= stepLogin {
-		t.Note("“sync” does not come. If the client works without it, the other checks can continue.")
-		name := user(t)
-		p.Answer(func(line string) (string, bool) { return queries[strings.TrimSpace(line)], isQuery(line) }) // not a late sync
-		t.Choose("login", name)
-		if line, ok := p.Line(t.Timeout()); ok && sends("login "+name).Is(line) {
-			if p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
-				t.Learn(inAsyncMode)
-				t.Remark("it stays in asynchronous mode, but shows messages only after the user's next choice")
-				return
-			}
-			t.Overlook(conform.Habit{Says: "the missing “sync”"})
-		}
+	if t.Step() >= stepLogin && showsAfterLogin(t, p, from, text) {
+		t.Learn(inAsyncMode)
+		t.Remark("it stays in asynchronous mode, but shows messages only after the user's next choice")
+		return
 	}
 	t.Fail(conform.MissingLine, expected, "it connected and sent nothing for %v", t.Timeout())
+}
+
+// showsAfterLogin reports whether a program without sync shows a message once it logs in. If it
+// only logs in, the other checks overlook the missing sync.
+func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string) bool {
+	t.Note("“sync” does not come. If the client works without it, the other checks can continue.")
+	name := user(t)
+	p.Answer(func(line string) (string, bool) { return queries[strings.TrimSpace(line)], isQuery(line) }) // not a late sync
+	t.Choose("login", name)
+	if line, ok := p.Line(t.Timeout()); ok && sends("login "+name).Is(line) {
+		if p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
+			return true
+		}
+		t.Overlook(conform.Habit{Says: "the missing “sync”"})
+	}
+	return false
 }
 
 // failIfMarked fails an asynchronous client that has sent only a byte order mark.
