@@ -57,6 +57,9 @@ func run(t *testing.T, m *zoo.Mistake, opts conform.Options) *conform.Report {
 	if m.Name == "rounds-to-nearest" || m.Name == "blocks-again-for-less" {
 		opts.SpamBlock = 10 * time.Second // whole seconds hide these mistakes in a short block
 	}
+	if m.Name == "counts-refused-messages" {
+		opts.SpamBlock = max(opts.SpamBlock, patientBlock) // the check needs the last twentieth of the block
+	}
 	if m.IsServer() {
 		server, err := m.Start(t.Context(), "127.0.0.1:0", zoo.Options{SpamBlock: opts.SpamBlock})
 		if err != nil {
