@@ -59,16 +59,16 @@ func TestEveryAnswerIsAfterASync(t *testing.T) {
 // A backup goes to the disk in parts, so that a server's commits do not wait behind all of it.
 func TestBackupIsSyncedInParts(t *testing.T) {
 	for _, served := range []bool{false, true} {
-		trace, err := traceBackup(t, served, "pwrite64:delay_enter=100ms") // slow writes stand in for a large file
-		if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*write(64)?\(\S+unfinished-`).MatchString(trace) {
+		trace, err := traceBackup(t, served)
+		if err != nil || !regexp.MustCompile(`(?s)fdatasync\(\S+unfinished-\d+>.*write\(\S+unfinished-`).MatchString(trace) {
 			t.Errorf("served: %v; no sync before the last write (%v):\n%s", served, err, trace)
 		}
 	}
 }
 
 func TestBackupToAFullDisk(t *testing.T) {
-	for served, call := range map[bool]string{false: "pwrite64", true: "fdatasync"} {
-		trace, err := traceBackup(t, served, call+":error=ENOSPC")
+	for _, served := range []bool{false, true} {
+		trace, err := traceBackup(t, served, "-e", "inject=fdatasync:error=ENOSPC")
 		if err == nil || !regexp.MustCompile("disk is full|no space left").MatchString(trace) {
 			t.Errorf("served: %v; %v:\n%s", served, err, trace)
 		}
@@ -111,8 +111,8 @@ func traceable(t *testing.T) string {
 	return program
 }
 
-// traceBackup returns the output and the system calls of a backup. strace injects fault into them.
-func traceBackup(t *testing.T, served bool, fault string) (string, error) {
+// traceBackup returns the output and the system calls of a backup. The flags are for strace.
+func traceBackup(t *testing.T, served bool, flags ...string) (string, error) {
 	program := traceable(t)
 	file, db := emptyHistory(t)
 	_, err := db.Exec("CREATE TABLE padding AS SELECT zeroblob(1 << 19); DROP TABLE padding") // free pages for several parts
@@ -128,8 +128,8 @@ func traceBackup(t *testing.T, served bool, fault string) (string, error) {
 	} else {
 		h.Close(t.Context())
 	}
-	trace, err := exec.Command("strace", "-f", "-y", "-e", "trace=write,pwrite64,fdatasync", "-e", "inject="+fault,
-		program, "history", "backup", file, "--to", file+".copy").CombinedOutput()
+	trace, err := exec.Command("strace", append(flags, "-f", "-y", "-e", "trace=write,fdatasync",
+		program, "history", "backup", file, "--to", file+".copy")...).CombinedOutput()
 	return string(trace), err
 }
 

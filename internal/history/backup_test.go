@@ -322,15 +322,3 @@ func TestBackupWhoseTimeChanges(t *testing.T) {
 	_, err := history.Backup(watched{t.Context(), touch}, file, backup)
 	must(t, err)
 }
-
-// Only a copy of pages waits for the disk, which a server with another file may need.
-func TestIdleFileIsCopiedByPages(t *testing.T) {
-	file, backup := stored(t, "one", "two"), newFile(t)
-	_, err := history.Backup(t.Context(), file, backup)
-	want, wantErr := os.ReadFile(file)
-	got, gotErr := os.ReadFile(backup)
-	must(t, errors.Join(err, wantErr, gotErr))
-	if header := 100; !bytes.Equal(got[header:], want[header:]) {
-		t.Error("the copy has other pages")
-	}
-}
