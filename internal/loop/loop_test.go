@@ -177,7 +177,15 @@ type client struct {
 	lines *bufio.Reader
 }
 
+// dial returns a client that has become a member.
 func (h *house) dial(t *testing.T) *client {
+	t.Helper()
+	c := h.connect(t)
+	c.expect("help\n", strings.TrimSpace(proto.HelpAnswer))
+	return c
+}
+
+func (h *house) connect(t *testing.T) *client {
 	t.Helper()
 	nc, err := net.Dial("tcp", h.addr)
 	if err != nil {
@@ -185,9 +193,7 @@ func (h *house) dial(t *testing.T) *client {
 	}
 	t.Cleanup(func() { nc.Close() })
 	_ = nc.SetDeadline(time.Now().Add(time.Minute))
-	c := &client{t, nc.(*net.TCPConn), bufio.NewReader(nc)}
-	c.expect("help\n", strings.TrimSpace(proto.HelpAnswer)) // afterwards it is a member
-	return c
+	return &client{t, nc.(*net.TCPConn), bufio.NewReader(nc)}
 }
 
 func (c *client) send(lines string) {
@@ -314,7 +320,7 @@ func TestResetWhileAsking(t *testing.T) {
 func TestTimes(t *testing.T) {
 	inEach(t, func(t *testing.T, h *house) {
 		h.loop.Do(func() { h.opts.IdleTimeout = 50 * time.Millisecond })
-		c := h.dial(t)
+		c := h.connect(t)
 		c.ends(io.EOF) // the client does not close; the loop does, after a second
 		if r := <-h.ended; r != session.Idle {
 			t.Error(r)

@@ -160,8 +160,8 @@ func stopWithAStuckBrowser(t *testing.T, before func(*server.Server)) {
 	t.Helper()
 	quickest := time.Hour
 	for range 5 {
-		opts := options()
-		opts.Web, opts.SpamRate, opts.OutboxLimit = "127.0.0.1:0", 0, 1<<30
+		opts := forLateReaders()
+		opts.Web = "127.0.0.1:0"
 		srv, addrs := start(t, opts)
 		talker, stuck := join(t, addrs["chat"]), browse(t, addrs["web"])
 		stuck.say("login eve")

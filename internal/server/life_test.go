@@ -299,10 +299,7 @@ func (p *peer) tally(window <-chan struct{}, flowing chan<- struct{}) (accepted,
 //
 // Rules: P-73
 func TestShutdownIsBounded(t *testing.T) {
-	opts := options()
-	opts.SpamRate = 0
-	opts.OutboxLimit = 1 << 30
-	srv, addrs := start(t, opts)
+	srv, addrs := start(t, forLateReaders())
 	join(t, addrs["chat"]) // reads nothing any more
 	talker := join(t, addrs["chat"])
 	for range 1000 {

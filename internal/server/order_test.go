@@ -13,10 +13,7 @@ import (
 // Rules: P-80, P-81, P-82, P-50
 func TestOneOrderForAll(t *testing.T) {
 	const members, each = 50, 200
-	opts := options()
-	opts.SpamRate = 0
-	opts.OutboxLimit = 64 << 20 // the readers below read late on purpose
-	_, addrs := start(t, opts)
+	_, addrs := start(t, forLateReaders())
 	peers := make([]*peer, members)
 	for i := range peers {
 		peers[i] = join(t, addrs["chat"])

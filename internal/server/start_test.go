@@ -22,6 +22,14 @@ func options() server.Options {
 	return opts
 }
 
+// forLateReaders are options that disconnect nobody who does not read. A busy machine can need
+// more than the default timeouts only to fill an outbox.
+func forLateReaders() server.Options {
+	opts := options()
+	opts.SpamRate, opts.OutboxLimit, opts.WriteTimeout, opts.PeerTimeout = 0, 1<<30, time.Hour, time.Hour
+	return opts
+}
+
 // start runs a server until the test ends and returns it with the addresses of
 // its services.
 func start(t *testing.T, opts server.Options) (srv *server.Server, addrs map[string]string) {
