@@ -63,7 +63,19 @@ func (e *BuildError) First() string {
 		}
 		lines = lines[from:]
 	}
-	return strings.TrimSpace(strings.Join(lines[:min(len(lines), most)], ""))
+	first := strings.TrimSpace(strings.Join(lines[:min(len(lines), most)], ""))
+	return e.warningFor(first) + first
+}
+
+var undefined = regexp.MustCompile(`undefined reference to .(\w+)`)
+
+// warningFor returns the line in which gcc has warned of the function that a linker's error names, if any.
+func (e *BuildError) warningFor(message string) string {
+	name := undefined.FindStringSubmatch(message)
+	if name == nil {
+		return ""
+	}
+	return regexp.MustCompile(`.*implicit declaration of function .` + name[1] + `\b.*\n`).FindString(ansi.Strip(e.Printed))
 }
 
 // head stores the beginning of what is written to it.

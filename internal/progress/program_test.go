@@ -42,6 +42,18 @@ client/main.go:5:1: another one
 	}
 }
 
+// Before version 14, gcc only warns of a misspelled function. The linker then knows no line.
+func TestFirstErrorOfAMisspelledFunction(t *testing.T) {
+	const (
+		other   = "a.c:1:9: warning: implicit declaration of function ‘close’\n"
+		warning = "a.c:2:19: warning: implicit declaration of function ‘prinf’; did you mean ‘printf’?\n"
+		linker  = "/usr/bin/ld: a.o: in function `main':\na.c:(.text+0x14): undefined reference to `prinf'"
+	)
+	if got := (&progress.BuildError{Printed: other + warning + other + linker}).First(); got != warning+linker {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestFirstErrorOfBuildTools(t *testing.T) {
 	for want, printed := range map[string]string{
 		"[ERROR] /a/Chat.java:[12,5] first": "[INFO] Scanning\n[WARNING] /a/Chat.java:[2,1] old\n" +
