@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -67,15 +68,25 @@ type cache struct {
 	log *slog.Logger
 }
 
-// Get implements [autocert.Cache]. A file that is empty or cut counts as missing, so autocert replaces it.
+// Get implements [autocert.Cache]. A damaged file counts as missing, so autocert replaces it.
 // Otherwise all renewals would fail in silence.
 func (c cache) Get(ctx context.Context, name string) ([]byte, error) {
 	data, err := c.DirCache.Get(ctx, name)
-	if block, _ := pem.Decode(data); err == nil && block == nil {
+	if err == nil && isDamaged(data) {
 		c.log.Warn("a file in --acme-cache is damaged, and will be replaced", "file", name)
 		return nil, autocert.ErrCacheMiss
 	}
 	return data, err
+}
+
+// isDamaged looks at the key that autocert writes at the start of each file.
+func isDamaged(file []byte) bool {
+	block, _ := pem.Decode(file)
+	if block == nil {
+		return true
+	}
+	_, err := x509.ParseECPrivateKey(block.Bytes)
+	return err != nil && block.Type == "EC PRIVATE KEY" // an operator may bring an account with another type
 }
 
 // Put implements [autocert.Cache].

@@ -1,6 +1,11 @@
 package server
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"log/slog"
 	"strings"
@@ -9,10 +14,16 @@ import (
 	"golang.org/x/crypto/acme/autocert"
 )
 
-// A power failure can leave a file empty or cut.
+// A power failure can leave a file empty or cut, and a copy by hand can lose a line.
 func TestDamagedCacheOfACME(t *testing.T) {
-	const name, whole = "acme_account+key", "-----BEGIN EC PRIVATE KEY-----\nMAA=\n-----END EC PRIVATE KEY-----\n"
-	for text, want := range map[string]error{whole: nil, "": autocert.ErrCacheMiss, whole[:40]: autocert.ErrCacheMiss} {
+	const name = "acme_account+key"
+	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	der, _ := x509.MarshalECPrivateKey(key)
+	file := func(der []byte) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}))
+	}
+	whole, miss := file(der), autocert.ErrCacheMiss
+	for text, want := range map[string]error{whole: nil, "": miss, whole[:40]: miss, file(der[:48]): miss} {
 		var log strings.Builder
 		c := cache{autocert.DirCache(t.TempDir()), slog.New(slog.NewTextHandler(&log, nil))}
 		c.Put(t.Context(), name, []byte(text))
