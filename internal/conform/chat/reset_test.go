@@ -1,0 +1,23 @@
+package chat_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+	"parley/internal/conform/chat"
+	"parley/internal/conform/record"
+)
+
+// Node takes a reset that comes with data for an ordinary end, so luck would decide the check.
+func TestResetComesAlone(t *testing.T) {
+	opts := conform.Options{Address: parley(t, time.Second), Only: []string{"users-gone-after-reset"}}
+	results := run(t, chat.Checks(), opts).Results
+	bob := slices.DeleteFunc(results[len(results)-1].Events, func(e record.Event) bool { return e.Who != "bob" })
+	i := slices.IndexFunc(bob, func(e record.Event) bool { return strings.HasPrefix(e.Data, "msg never") })
+	if i < 0 || bob[len(bob)-1].At-bob[i].At < conform.Gap {
+		t.Errorf("no pause before the reset: %+v", bob)
+	}
+}
