@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -59,9 +60,8 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 		return 0, fmt.Errorf("history file %s: %w", name, err)
 	}
 	defer l.release()
-	owner := l.name
-	if missing != nil {
-		owner = filepath.Dir(l.name)
+	if !strings.Contains(from, unfinished) { // that may be the last copy
+		removeUnfinished(l.name)
 	}
 	messages, err = replace(ctx, l.name, from, func(draft *os.File) error {
 		err := readWrite(draft.Name(), func(f *file) error {
@@ -72,7 +72,7 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 			return f.change(lostUpTo, beyond(newest, now))
 		})
 		// Not by name: the folder's owner could make root change any file, through a link.
-		return errors.Join(err, draft.Chmod(l.held.Mode()), ownLike(draft, owner))
+		return errors.Join(err, draft.Chmod(l.held.Mode()), ownLike(draft, l.name))
 	})
 	if err == nil {
 		return messages, nil
@@ -124,7 +124,7 @@ func replaceable(name string) error {
 }
 
 // parts are the endings of SQLite's names for the files of one database.
-var parts = []string{"", "-wal", "-shm"}
+var parts = []string{"", "-wal", "-shm", "-journal"}
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
 // to any file of the name. An empty file, such as a lock creates, displaces nothing, and its
@@ -188,7 +188,7 @@ func (l *Log) backUp() {
 	}
 }
 
-// removeUnfinished removes the copies that killed servers have left. Otherwise a server that
+// removeUnfinished removes the copies that killed programs have left. Otherwise a server that
 // crashes soon after each start would fill the disk.
 func removeUnfinished(name string) {
 	folder := filepath.Dir(name)
@@ -226,25 +226,58 @@ const accountedFor = `SELECT EXISTS (SELECT 1 FROM message WHERE id = ?1)
 	OR ?3 > 0 AND ?3 <= (SELECT count(*) FROM message WHERE id > ?1) FROM state`
 
 // preserveBackup renames the backup for good if the history lacks its newest message. Then the history
-// was lost or replaced, and two more backups would destroy the last copies of it.
+// was lost or replaced, and two more backups would destroy the last copies of it. If the backup is
+// missing or unreadable, the one before it decides.
 func (l *Log) preserveBackup() error {
-	var id, at, erasures int64
-	retention := l.opts.Retention
-	hasMessages := !isPartOf(l.lock.name, l.opts.Backup) && readOnly(l.opts.Backup, func(f *file) error {
+	for _, name := range []string{l.opts.Backup, l.opts.Backup + Old} {
+		info, err := os.Lstat(name)
+		if err != nil || info.Size() == 0 {
+			continue
+		}
+		if !info.Mode().IsRegular() || isPartOf(l.lock.name, name) || isInUse(name) || isForeign(name) {
+			return nil
+		}
+		end, unreadable := endOf(name)
+		if unreadable == nil {
+			return l.preserveIfLost(name, end)
+		}
+		kept := fmt.Sprint(name, ".unreadable-", time.Now().UnixMicro())
+		if err := os.Rename(name, kept); err != nil {
+			return err
+		}
+		l.log.Error("cannot compare the history with a backup: check that copy, or delete it", "file", kept, "error", unreadable)
+	}
+	return nil
+}
+
+// backupEnd is the ID and time of the newest message in a backup, and its count of erasures. It is
+// zero if there is no message.
+type backupEnd struct{ id, at, erasures int64 }
+
+func endOf(name string) (end backupEnd, err error) {
+	err = readOnly(name, func(f *file) error {
 		const newest = "SELECT id, at, (SELECT erasures FROM state) FROM message ORDER BY id DESC LIMIT 1"
-		return f.read.QueryRow(newest).Scan(&id, &at, &erasures)
-	}) == nil
-	if !hasMessages || isInUse(l.opts.Backup) || retention.For > 0 && at < l.now().Add(-retention.For).UnixMilli() {
+		return f.read.QueryRow(newest).Scan(&end.id, &end.at, &end.erasures)
+	})
+	if errors.Is(err, sql.ErrNoRows) {
+		return end, nil
+	}
+	return end, err
+}
+
+func (l *Log) preserveIfLost(name string, end backupEnd) error {
+	retention := l.opts.Retention
+	if end.id == 0 || retention.For > 0 && end.at < l.now().Add(-retention.For).UnixMilli() {
 		return nil
 	}
 	var ok bool
-	if err := l.file.read.QueryRowContext(l.life, accountedFor, id, erasures, retention.Lines).Scan(&ok); ok || err != nil {
+	if err := l.file.read.QueryRowContext(l.life, accountedFor, end.id, end.erasures, retention.Lines).Scan(&ok); ok || err != nil {
 		return err
 	}
-	name := fmt.Sprint(l.opts.Backup, ".until-", id)
-	if err := os.Rename(l.opts.Backup, name); err != nil {
+	kept := fmt.Sprint(name, ".until-", end.id)
+	if err := os.Rename(name, kept); err != nil {
 		return err
 	}
-	l.log.Error("the history lacks messages that its last backup has: restore that copy, or delete it", "file", name, "newest", formatTime(at))
+	l.log.Error("the history lacks messages that its last backup has: restore that copy, or delete it", "file", kept, "newest", formatTime(end.at))
 	return nil
 }

@@ -322,3 +322,42 @@ func TestBackupWhoseTimeChanges(t *testing.T) {
 	_, err := history.Backup(watched{t.Context(), touch}, file, backup)
 	must(t, err)
 }
+
+// A backup that tells nothing must not be taken for one that has nothing to lose.
+func TestLastCopiesStayWithoutAReadableBackup(t *testing.T) {
+	for name, test := range map[string]struct {
+		happens    func(backup string) error
+		unreadable int
+	}{
+		"missing": {os.Remove, 0},
+		"empty":   {func(backup string) error { return os.Truncate(backup, 0) }, 0},
+		"cut":     {func(backup string) error { return os.Truncate(backup, 4096) }, 1},
+	} {
+		backup, log := stored(t, "precious"), make(firstLines, 10)
+		must(t, errors.Join(os.Rename(copyOf(t, backup), backup+history.Old), test.happens(backup)))
+		h, err := history.Open(history.Options{File: newFile(t), Backup: backup, BackupEvery: time.Millisecond, Log: slog.New(slog.NewTextHandler(log, nil))})
+		must(t, err)
+		log.await(t, "backed up")
+		log.await(t, "backed up")
+		h.Close(t.Context())
+		whole, _ := filepath.Glob(backup + ".old.until-*")
+		if unreadable, _ := filepath.Glob(backup + ".unreadable-*"); len(whole) != 1 || len(unreadable) != test.unreadable {
+			t.Errorf("%s: %q and %q have stayed", name, whole, unreadable)
+		}
+	}
+}
+
+// A program that is killed while it edits a backup leaves a journal. The backup is incomplete
+// without it, and SQLite would apply it to the next backup too.
+func TestJournalOfABackup(t *testing.T) {
+	backup := stored(t, "one")
+	must(t, os.WriteFile(backup+"-journal", []byte("old pages"), 0o600))
+	if _, err := history.Restore(t.Context(), newFile(t), backup, noon); err == nil {
+		t.Error("half of a change was restored")
+	}
+	_, err := history.Backup(t.Context(), stored(t, "two"), backup)
+	must(t, err)
+	if left, _ := filepath.Glob(backup + "*-journal"); !slices.Equal(left, []string{backup + history.Old + "-journal"}) {
+		t.Errorf("the journals are %q", left)
+	}
+}

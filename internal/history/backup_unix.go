@@ -4,17 +4,22 @@ package history
 
 import (
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
 // ownLike gives a file the owner and group of another, if root runs the program. Otherwise a
-// server could not open what root has restored.
+// server could not open what root has restored. An empty file of root, such as a lock creates, stands
+// for its folder.
 func ownLike(f *os.File, other string) error {
 	info, err := os.Stat(other)
 	if err != nil || os.Geteuid() != 0 {
 		return err
 	}
 	owner := info.Sys().(*syscall.Stat_t)
+	if info.Mode().IsRegular() && info.Size() == 0 && owner.Uid == 0 {
+		return ownLike(f, filepath.Dir(other))
+	}
 	return f.Chown(int(owner.Uid), int(owner.Gid))
 }
 

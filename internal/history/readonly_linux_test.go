@@ -1,6 +1,7 @@
 package history_test
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"os/exec"
@@ -70,5 +71,17 @@ func TestRestoreKeepsOwnerAndMode(t *testing.T) {
 	must(t, errors.Join(err, syscall.Stat(file, &info)))
 	if int(info.Uid) != owner || info.Mode&0o777 != 0o640 {
 		t.Errorf("owner %d and mode %o", info.Uid, info.Mode)
+	}
+}
+
+// A killed restore leaves a part of its copy, and an empty file of root.
+func TestRestoreAfterAKilledOne(t *testing.T) {
+	file, owner := newFile(t), cmp.Or(os.Geteuid(), nobody)
+	must(t, errors.Join(os.Chown(filepath.Dir(file), owner, -1), os.WriteFile(file, nil, 0o600), os.WriteFile(file+".unfinished-1", nil, 0o600)))
+	_, err := history.Restore(t.Context(), file, stored(t, "one"), noon)
+	var info syscall.Stat_t
+	must(t, errors.Join(err, syscall.Stat(file, &info)))
+	if left, _ := filepath.Glob(file + "?*"); int(info.Uid) != owner || len(left) > 0 {
+		t.Errorf("the file belongs to %d, and next to it are %q", info.Uid, left)
 	}
 }
