@@ -85,7 +85,7 @@ const maxPile = 4096
 func (f *file) awaitRoom(ctx context.Context, most int) error {
 	for until := time.Now().Add(lockTime); f.uncopied() > most; f.copyStep() {
 		if time.Now().After(until) {
-			return errors.New("some messages may be left, because another program has read the file for long, or the disk is full")
+			return errors.New("another program has read the file for long, or the disk is full")
 		}
 		time.Sleep(answerTime)
 		if err := cmp.Or(ctx.Err(), f.askDisk(ctx)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"time"
 )
 
@@ -207,15 +208,22 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 	if err := f.setIndex(ctx, "usermerge", 2); err != nil {
 		return err
 	}
-	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
-	if err == nil {
-		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
-			pages, err := merge(ctx, tx, mergePages)
-			return pages >= mergePages, err
-		})
-	}
-	if err = errors.Join(err, f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
+	if err := errors.Join(f.mergeAll(ctx), f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
 		return err
 	}
 	return f.awaitEmptyLog(ctx)
+}
+
+func (f *file) mergeAll(ctx context.Context) error {
+	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
+	for pages := mergePages; pages >= mergePages && err == nil; {
+		if err := f.awaitRoom(ctx, maxPile); err != nil {
+			return fmt.Errorf("the search index may still have erased words: %w; erase again later", err)
+		}
+		err = f.gently(ctx, func(tx *sql.Tx) (more bool, err error) {
+			pages, err = merge(ctx, tx, mergePages)
+			return false, err
+		})
+	}
+	return err
 }

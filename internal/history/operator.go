@@ -62,7 +62,7 @@ func Erase(ctx context.Context, name, sender string) (removed int64, err error) 
 				return err
 			}
 			if err := f.awaitRoom(ctx, most); err != nil {
-				return fmt.Errorf("%w; correct that, and erase again", err)
+				return fmt.Errorf("some messages may be left: %w; correct that, and erase again", err)
 			}
 			f.mergeShare(ctx, func() bool { return true })
 		}

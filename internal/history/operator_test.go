@@ -231,6 +231,21 @@ func TestRemovalsWaitForAReader(t *testing.T) {
 	}
 }
 
+// A reader may also come while the index is rewritten.
+func TestScrubWaitsForAReader(t *testing.T) {
+	file := stored(t, "one")
+	edit(t, file, `WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
+		INSERT INTO message SELECT 1, 0, 'bob', group_concat(hex(randomblob(500)), ' ') FROM n`)
+	edit(t, file, "CREATE TABLE pile (b); CREATE TRIGGER pile AFTER INSERT ON word_data BEGIN INSERT INTO pile VALUES (zeroblob(128 << 10)); END")
+	defer holdSnapshot(t, file)()
+	synctest.Test(t, func(t *testing.T) {
+		err := history.Scrub(t.Context(), file)
+		if log, _ := os.Stat(file + "-wal"); err == nil || log.Size() > 26<<20 {
+			t.Errorf("the log of changes has %d MiB: %v", log.Size()>>20, err)
+		}
+	})
+}
+
 // stepper is a context that runs a function between the steps of a long work.
 type stepper struct {
 	context.Context //nolint:containedctx // it is one
