@@ -15,6 +15,7 @@ type unmarked struct {
 	tea.Model
 	held  time.Time // when Enter came; zero if none is held
 	last  time.Time // of the latest key
+	ended time.Time // of the latest line end that may be pasted
 	until time.Time // the end of the paste
 }
 
@@ -53,6 +54,7 @@ func (u *unmarked) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 }
 
 func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
+	key = u.withKeypad(key, now)
 	name, held := key.String(), !u.held.IsZero()
 	fast := now.Sub(u.last) < terminal.PasteGap // a user who has typed ahead does not prolong the paste
 	u.last = now
@@ -82,6 +84,18 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 		key = tea.KeyPressMsg{Code: tea.KeyTab, Text: "\t"} // it completes nothing
 	}
 	return tea.Batch(u.release(lineBreak), u.pass(key))
+}
+
+// withKeypad returns Enter for a line feed that comes alone. tmux sends that for the keypad's Enter.
+func (u *unmarked) withKeypad(key tea.KeyPressMsg, now time.Time) tea.KeyPressMsg {
+	isFeed := key.String() == lineBreak.String()
+	if isFeed && now.Sub(u.last) >= terminal.PasteGap && now.Sub(u.ended) >= terminal.PasteStall {
+		return enterKey
+	}
+	if isFeed || key.Code == tea.KeyEnter {
+		u.ended = now
+	}
+	return key
 }
 
 // release passes on a key in the place of the held Enter, if there is one.

@@ -22,6 +22,9 @@ func TestUnmarked(t *testing.T) {
 	}{
 		"a\r,b":                   {"b", true},
 		"a\r\n,":                  {"", true},
+		"a,\n,":                   {"", true},
+		"a,\nb\n,":                {"a\rb\r", false},
+		"a\nb,\n,":                {"a\rb\r", false},
 		"a\r(B\r,":                {"a\rB\r", false},
 		"a\r\fb\r,":               {"a\rb\r", false},
 		"/msg c\rx yUUd":          {"/msg c\rd", false},
