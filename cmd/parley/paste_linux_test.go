@@ -282,3 +282,15 @@ func TestChatPlainPublishesNoDraftAtHangup(t *testing.T) {
 	joinChat(t, "bob", address).press("hello\r")
 	hears(t, bot, client.Message{Text: "hello"})
 }
+
+// After fg, Enter must not send a draft that the shell has scrolled away.
+func TestMenuShowsItsDraftAfterCtrlZ(t *testing.T) {
+	t.Parallel()
+	c := newConsole(t, "", "menu")
+	c.shows("Your choice:")
+	c.press("draft")
+	c.shows("draft")
+	c.press("\x1a")
+	c.await("the draft again", func() bool { return strings.Count(c.output.String(), "draft") == 2 })
+	c.shows(`Your choice: draft\s*$`)
+}

@@ -66,6 +66,7 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 			interrupt()
 		case key == ctrlZ:
 			e.Suspend()
+			_, _ = e.Write(nil) // draws the unfinished line again; the next read reports a lost terminal
 		case previous == "\r" && key == "\n": // CR LF is one Enter
 		default:
 			if n := e.keys.Add(1); key == "\r" || key == "\n" {
