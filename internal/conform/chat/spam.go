@@ -48,8 +48,8 @@ var spam = []*conform.Check{
 	},
 	{
 		ID: "spam-steady-talk", Rule: proto.P60, Step: conform.ExtraStep,
-		Title:      "One message every 150 ms is never refused",
-		Hint:       "Count only the messages of the last second. A count that never decreases refuses everybody in the end.",
+		Title:      "One message every 150 ms is never refused, but a burst after that is",
+		Hint:       "Count only the messages of the last second. Forget older ones, so that they neither count nor hide a burst.",
 		Needs:      []string{"spam-eleventh-refused", "msg-answered", "msg-reaches-others"},
 		TestServer: spamSteadyTalk,
 	},
@@ -90,7 +90,7 @@ var spam = []*conform.Check{
 const rate = 10
 
 const (
-	noFilter      = "this server has no spam filter, which the assignment does not require"
+	noFilter      = "this server accepts eleven messages at once; the assignment does not require a spam filter"
 	acceptsEleven = "it accepts more than ten messages within a second"
 )
 
@@ -341,6 +341,15 @@ func spamSteadyTalk(t *conform.ServerT) {
 		}
 		lets(t, alice, fmt.Sprintf("steady %d", i+1))
 	}
+	t.Note("Now she sends as fast as she can. However the server counts its seconds, it must refuse one of %d.", 2*rate+1)
+	began := time.Now()
+	for i := range 2*rate + 1 {
+		alice.Send("msg " + t.Text(fmt.Sprintf("fast %d", i+1)))
+		if !msgok.Is(answer(t, alice)) || time.Since(began) >= time.Second {
+			return
+		}
+	}
+	t.FailBecause(acceptsEleven, conform.WrongLine, refusal(t).Says, "it accepted all %d", 2*rate+1)
 }
 
 func spamCommandsDuringBlock(t *conform.ServerT) {

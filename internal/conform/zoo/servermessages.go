@@ -372,6 +372,9 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 	if c.has("counts-fixed-seconds") && len(m.spam.times) > 0 && time.Since(m.spam.times[0]) >= time.Second {
 		m.spam.times = nil
 	}
+	if c.has("counts-the-first-second") && len(m.spam.times) > 0 && time.Since(m.spam.times[0]) >= time.Second {
+		return false, ""
+	}
 	left, begins := m.spam.left(time.Now())
 	switch {
 	case left == 0 || c.has("no-spam-filter"):

@@ -153,6 +153,7 @@ var chatFlaws = []flaw{
 	{"counts-refused-messages", proto.P61, "spam-block-not-prolonged", "counts refused messages, so that a new block follows the old one"},
 	{"counts-half-a-second", proto.P60, "spam-second", "counts the messages of the last half second"},
 	{"counts-fixed-seconds", proto.P60, "spam-second", "forgets all messages when the first one is a second old"},
+	{"counts-the-first-second", proto.P60, "spam-steady-talk", "always compares with the time of the first message"},
 	{"blocks-for-less", proto.P61, "spam-block-not-prolonged", "ends a block after three quarters of its time"},
 	{"blocks-again-for-less", proto.P60, "spam-block-ends", "blocks a client for only one second the next time"},
 	{"help-resets-the-count", proto.P60, "spam-counts-messages", "forgets a client's messages when it sends another command"},
