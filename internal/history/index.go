@@ -49,8 +49,22 @@ func (l *Log) tendIndex() {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.unmerged = 0
+		case err == nil:
+			l.awaitReader()
 		}
 	})
+}
+
+// awaitReader interrupts a long merge while a reader keeps much in SQLite's log, and the merge can
+// wait. Even one step a second could fill the disk.
+func (l *Log) awaitReader() {
+	for !l.isFlooded() && l.file.uncopied() > maxPile {
+		select {
+		case <-time.After(tendEvery):
+		case <-l.life.Done():
+			return
+		}
+	}
 }
 
 func (l *Log) mergeStep() (pages int, err error) {

@@ -236,13 +236,37 @@ func outrun(t *testing.T, burst int, text string) {
 	})
 }
 
-// During a backup, the pages of a merge pile up in the log of changes.
-func TestMergesSlowDownForAReader(t *testing.T) {
+// beforeAMerge returns a file whose index has four large parts.
+func beforeAMerge(t *testing.T) string {
+	t.Helper()
 	file := flooded(t, 1)
 	for part := range 4 {
 		edit(t, file, `WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500)
 			INSERT INTO message SELECT ?, 0, 'bob', group_concat(hex(randomblob(500)), ' ') FROM n`, 2+part)
 	}
+	return file
+}
+
+// Even a slow merge would fill the disk next to a reader that stays.
+func TestMergesStopForAReader(t *testing.T) {
+	file := beforeAMerge(t)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file})
+		leave := holdSnapshot(t, file)
+		edit(t, file, "CREATE TABLE pile AS SELECT zeroblob(17 << 20)")
+		if <-time.After(25 * time.Second); m.h.Parts() < 4 {
+			t.Error("the merge has ended next to a reader")
+		}
+		leave()
+		if <-time.After(25 * time.Second); m.h.Parts() >= 4 {
+			t.Error("the merge has not ended after the reader has gone")
+		}
+	})
+}
+
+// During a backup, the pages of a merge pile up in the log of changes.
+func TestMergesSlowDownForAReader(t *testing.T) {
+	file := beforeAMerge(t)
 	synctest.Test(t, func(t *testing.T) {
 		m := open(t, history.Options{File: file})
 		leave := holdSnapshot(t, file)
