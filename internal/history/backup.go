@@ -60,9 +60,6 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 		return 0, fmt.Errorf("history file %s: %w", name, err)
 	}
 	defer l.release()
-	if !strings.Contains(from, unfinished) { // that may be the last copy
-		removeUnfinished(l.name)
-	}
 	messages, err = replace(ctx, l.name, from, func(draft *os.File) error {
 		err := readWrite(draft.Name(), func(f *file) error {
 			var newest int64
@@ -188,7 +185,7 @@ func (l *Log) backUp() {
 	}
 }
 
-// removeUnfinished removes the copies that killed programs have left. Otherwise a server that
+// removeUnfinished removes the copies that killed servers have left. Otherwise a server that
 // crashes soon after each start would fill the disk.
 func removeUnfinished(name string) {
 	folder := filepath.Dir(name)
@@ -241,6 +238,9 @@ func (l *Log) preserveBackup() error {
 		if unreadable == nil {
 			return l.preserveIfLost(name, end)
 		}
+		if !staysUnreadable(name, unreadable) {
+			return fmt.Errorf("%s: %w", name, unreadable)
+		}
 		kept := fmt.Sprint(name, ".unreadable-", time.Now().UnixMicro())
 		if err := os.Rename(name, kept); err != nil {
 			return err
@@ -248,6 +248,25 @@ func (l *Log) preserveBackup() error {
 		l.log.Error("cannot compare the history with a backup: check that copy, or delete it", "file", kept, "error", unreadable)
 	}
 	return nil
+}
+
+// staysUnreadable reports whether the cause of an error is in the file. A lack of descriptors or
+// an absent disk passes, and must not leave another copy each time.
+func staysUnreadable(name string, cause error) bool {
+	_, err := firstByte(name)
+	return errors.Is(err, fs.ErrPermission) || err == nil && !hasCode(cause, cannotOpen)
+}
+
+// firstByte must not get a file that SQLite has open in this program, see [lock].
+func firstByte(name string) (byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	var b [1]byte
+	_, err = f.Read(b[:])
+	return b[0], err
 }
 
 // backupEnd is the ID and time of the newest message in a backup, and its count of erasures. It is

@@ -351,6 +351,10 @@ func TestLastCopiesStayWithoutAReadableBackup(t *testing.T) {
 // without it, and SQLite would apply it to the next backup too.
 func TestJournalOfABackup(t *testing.T) {
 	backup := stored(t, "one")
+	must(t, os.WriteFile(backup+"-journal", []byte("\x00old pages"), 0o600))
+	if _, err := history.Restore(t.Context(), newFile(t), backup, noon); err != nil {
+		t.Errorf("after a commit: %v", err)
+	}
 	must(t, os.WriteFile(backup+"-journal", []byte("old pages"), 0o600))
 	if _, err := history.Restore(t.Context(), newFile(t), backup, noon); err == nil {
 		t.Error("half of a change was restored")

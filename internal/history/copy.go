@@ -18,7 +18,7 @@ const copyPages = 64
 // copyChecked copies a history file into an empty file, and checks all of the copy.
 func copyChecked(ctx context.Context, to *os.File, from string) (messages int64, err error) {
 	err = readOnly(from, func(f *file) error {
-		if journal, err := os.Stat(f.name + "-journal"); err == nil && journal.Size() > 0 && !hasLog(f.name) {
+		if mark, _ := firstByte(f.name + "-journal"); mark != 0 && !hasLog(f.name) { // a commit clears or deletes it
 			return errors.New("its -journal file belongs to an unfinished change: end that program, and run VACUUM in sqlite3")
 		}
 		return f.copyTo(ctx, &paced{history: f.name, file: to})
