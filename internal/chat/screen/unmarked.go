@@ -88,11 +88,11 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 
 // withKeypad returns Enter for a line feed that comes alone. tmux sends that for the keypad's Enter.
 func (u *unmarked) withKeypad(key tea.KeyPressMsg, now time.Time) tea.KeyPressMsg {
-	isFeed := key.String() == lineBreak.String()
-	if isFeed && now.Sub(u.last) >= terminal.PasteGap && now.Sub(u.ended) >= terminal.PasteStall {
+	isFeed, fast := key.String() == lineBreak.String(), now.Sub(u.last) < terminal.PasteGap
+	if isFeed && !fast && now.Sub(u.ended) >= terminal.PasteStall {
 		return enterKey
 	}
-	if isFeed || key.Code == tea.KeyEnter {
+	if isFeed && fast || key.Code == tea.KeyEnter {
 		u.ended = now
 	}
 	return key

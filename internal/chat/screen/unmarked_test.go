@@ -25,6 +25,7 @@ func TestUnmarked(t *testing.T) {
 		"a,\n,":                   {"", true},
 		"a,\nb\n,":                {"a\rb\r", false},
 		"a\nb,\n,":                {"a\rb\r", false},
+		"\r,a,\n,,,,\n,":          {"", true},
 		"a\r(B\r,":                {"a\rB\r", false},
 		"a\r\fb\r,":               {"a\rb\r", false},
 		"/msg c\rx yUUd":          {"/msg c\rd", false},
