@@ -86,7 +86,7 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 	if err := replaceable(name); err != nil {
 		return 0, err
 	}
-	if isHeld(name+Old, "") {
+	if !isPartOf(name, name+Old) && isHeld(name+Old, "") { // a kill can leave both names to one file
 		return 0, fmt.Errorf("a server uses %s, which would be overwritten: stop it first", name+Old)
 	}
 	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+unfinished+"*")
@@ -100,7 +100,7 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 	if err := errors.Join(err, draft.Close()); err != nil {
 		return 0, err
 	}
-	if err := setAside(name); err != nil {
+	if err := setAside(name, draft.Name()+Old); err != nil {
 		return 0, err
 	}
 	if err := os.Rename(draft.Name(), name); err != nil {
@@ -125,13 +125,19 @@ var parts = []string{"", "-wal", "-shm", "-journal"}
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
 // to any file of the name. An empty file, such as a lock creates, displaces nothing, and its
-// log gets a name that SQLite ignores.
-func setAside(name string) error {
+// log gets a name that SQLite ignores. spare is an unused name in the same folder.
+//
+// If possible, the file also keeps its name until the caller replaces it. Otherwise a server could
+// start meanwhile, create another file, and leave a log that empties the caller's.
+func setAside(name, spare string) error {
 	info, err := os.Stat(name)
 	empty := err != nil || info.Size() == 0
 	for _, part := range parts {
 		var err error
 		switch {
+		case !empty && part == "" && !lockByName && os.Link(name, spare) == nil:
+			err = os.Rename(spare, name+Old)
+			_ = os.Remove(spare) // it stays if both were the same file
 		case !empty:
 			if err = os.Rename(name+part, name+Old+part); errors.Is(err, fs.ErrNotExist) {
 				err = os.Remove(name + Old + part)

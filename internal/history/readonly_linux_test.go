@@ -1,6 +1,7 @@
 package history_test
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"os"
@@ -83,5 +84,30 @@ func TestRestoreAfterAKilledOne(t *testing.T) {
 	must(t, errors.Join(err, syscall.Stat(file, &info)))
 	if int(info.Uid) != owner {
 		t.Errorf("the file belongs to %d", info.Uid)
+	}
+}
+
+// A server that starts during a restore must find the locked file. Without one, it would create an
+// empty history, whose log would then replace the restored messages.
+func TestRestoreNeverFreesTheName(t *testing.T) {
+	for _, wasKilled := range []bool{false, true} {
+		file := stored(t, "one")
+		if wasKilled {
+			must(t, os.Link(file, file+history.Old))
+		}
+		watch, err := syscall.InotifyInit1(syscall.IN_NONBLOCK | syscall.IN_CLOEXEC)
+		must(t, err)
+		_, err = syscall.InotifyAddWatch(watch, filepath.Dir(file), syscall.IN_MOVED_FROM|syscall.IN_DELETE)
+		must(t, err)
+		_, err = history.Restore(t.Context(), file, stored(t, "two", "three"), noon)
+		must(t, err)
+		events := make([]byte, 64<<10)
+		_, err = syscall.Read(watch, events)
+		if must(t, errors.Join(err, syscall.Close(watch))); bytes.Contains(events, []byte(filepath.Base(file)+"\x00")) {
+			t.Error("the name was free for a moment")
+		}
+		if left, _ := filepath.Glob(file + "?*"); len(left) != 1 || len(exported(t, file+history.Old)) != 1 {
+			t.Errorf("want only the replaced file, got %q", left)
+		}
 	}
 }
