@@ -167,6 +167,25 @@ func (p *Peer) QuietBecause(why func(got string) string) {
 	p.Expect(Want{Says: "only the answer to " + Quote(p.fence.Command) + ", " + p.fence.Says, Is: p.fence.Is, Why: why})
 }
 
+// OutlastsSilence fails the check if a server answers a request at first, but not after p has been
+// silent for longer than a hasty timeout (P-70). Other checks judge the answers.
+func (p *Peer) OutlastsSilence(request string) {
+	const idle = 6 * time.Second
+	for range 2 {
+		p.Send(request)
+		if _, ok := p.Line(p.t.opts.Timeout); !ok {
+			p.t.Skip("it requires two answers to %s, which did not come", Quote(request+"\n"))
+		}
+	}
+	p.t.Note("The client %s sends nothing for %v.", p.Who, idle)
+	p.t.Pause(idle)
+	_, _ = p.nextExcept(Gap, skipAll) // a farewell is no answer
+	p.TrySend(request + "\n")
+	anything := Want{Says: "an answer to " + Quote(request+"\n"), Is: func(string) bool { return true }}
+	p.Expect(anything.IfMissing(func(string) string { return "it gives up on a client that is silent for a few seconds" }))
+	p.Ignore()
+}
+
 // Silent fails the check if anything comes to p within d.
 func (p *Peer) Silent(d time.Duration) {
 	line, err := p.next(d)

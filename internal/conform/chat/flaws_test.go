@@ -265,6 +265,7 @@ func TestFlawsAreNamed(t *testing.T) {
 		{"delivers-refused", "spam-refused-not-delivered", conform.DialectCourse, "still delivers the message"},
 		{"blocks-everybody", "spam-block-is-for-one", conform.DialectCourse, "msgerr spam"},
 		{"counts-for-ever", "spam-steady-talk", conform.DialectCourse, "msgerr spam"},
+		{"blocks-once", "spam-block-ends", conform.DialectCourse, "accepted all"},
 		{"blocks-commands", "spam-commands-during-block", conform.DialectParley, `the usual answer to "help\n"`},
 		{"strips-letters", "name-whole", conform.DialectCourse, "lstrip"},
 		{"login-lifts", "spam-login-lifts-nothing", conform.DialectParley, `msgok`},

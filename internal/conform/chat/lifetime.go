@@ -39,6 +39,12 @@ var lifetime = []*conform.Check{
 		TestServer: lateReaderLosesNothing,
 	},
 	{
+		ID: "silence-allowed", Rule: proto.P70, Step: leavesFrom, Points: 1,
+		Title:      "A client that sends nothing for six seconds is still served",
+		Hint:       "People read more than they write. Give a client's socket no timeout, or one of an hour.",
+		TestServer: func(t *conform.ServerT) { t.Connect("alice").OutlastsSilence(t.Fence().Command) },
+	},
+	{
 		ID: "effects-before-answers", Rule: proto.P84, Step: conform.ExtraStep, Points: 1,
 		Title:      "After the answer to a command, everybody sees its effect",
 		Hint:       "Complete the command first, then answer.",

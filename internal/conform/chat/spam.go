@@ -34,7 +34,7 @@ var spam = []*conform.Check{
 	},
 	{
 		ID: "spam-block-ends", Rule: proto.P60, Step: conform.ExtraStep,
-		Title:      "After the block, messages are accepted again, even ten at once",
+		Title:      "After the block, messages are accepted again, even ten at once, but not a flood",
 		Hint:       "Store the time at which the block ends, and then forget the earlier messages.",
 		Needs:      []string{"two-in-one-segment"},
 		TestServer: spamBlockEnds,
@@ -253,10 +253,12 @@ func spamBlockEnds(t *conform.ServerT) {
 	for i := range rate {
 		lets(t, alice.Peer, fmt.Sprintf("after the block %d", i+1))
 	}
-	if !t.Course() {
-		t.Note("The eleventh begins another block.")
-		refusesOneMore(t, alice.Peer, began)
+	if t.Course() {
+		refusesAFlood(t, alice.Peer)
+		return
 	}
+	t.Note("The eleventh begins another block.")
+	refusesOneMore(t, alice.Peer, began)
 }
 
 // refusesOneMore fails the check if an eleventh message from p begins no block, or one of another
@@ -341,12 +343,17 @@ func spamSteadyTalk(t *conform.ServerT) {
 		}
 		lets(t, alice, fmt.Sprintf("steady %d", i+1))
 	}
-	t.Note("Now she sends as fast as she can. However the server counts its seconds, it must refuse one of %d.", 2*rate+1)
+	refusesAFlood(t, alice)
+}
+
+// refusesAFlood is refusesOneMore for every reading of the assignment.
+func refusesAFlood(t *conform.ServerT, alice *conform.Peer) {
+	t.Note("Now alice sends as fast as she can. However the server counts its seconds, it must refuse one of %d.", 2*rate+1)
 	began := time.Now()
 	for i := range 2*rate + 1 {
 		alice.Send("msg " + t.Text(fmt.Sprintf("fast %d", i+1)))
-		if !msgok.Is(answer(t, alice)) || time.Since(began) >= time.Second {
-			return
+		if line, _ := alice.Line(t.Timeout()); !msgok.Is(line) || time.Since(began) >= time.Second {
+			return // only the first refusal needs an answer
 		}
 	}
 	t.FailBecause(acceptsEleven, conform.WrongLine, refusal(t).Says, "it accepted all %d", 2*rate+1)

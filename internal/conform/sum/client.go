@@ -19,6 +19,9 @@ const patience = 15 * time.Second
 // exposes clients that only wait for the time to pass.
 const late = 7 * time.Second
 
+// ownTimeout is the least time after which a client may give up. The assignment names none.
+const ownTimeout = 2500 * time.Millisecond
+
 // request matches a request for a sum. A CR at its end is allowed (P-3).
 var request = regexp.MustCompile(`^([0-9]+\+[0-9]+)\r?$`)
 
@@ -80,12 +83,18 @@ var scriptChecks = []*conform.Check{
 	{
 		ID: "sumclient-waits", Rule: proto.S1, Points: 1, Needs: asks,
 		Title: "The client waits for a late answer",
-		Hint:  "The client sends the next request before it reads the answer, and then assigns answers to the wrong requests.",
+		Hint:  "The client sends the next request before it reads the answer, and then assigns answers to the wrong requests. Or its timeout is too short.",
 		TestClient: func(t *conform.ClientT) {
 			p, sum := asked(t)
 			t.Note("The answer comes %v late. Until then, the client must send nothing.", late)
+			began := time.Now()
 			if line, ok := p.Line(late); ok {
 				t.FailBecause("it did not wait for the answer", conform.ExtraLine, "nothing before the answer", "it sent %s", conform.Quote(line+"\n"))
+			}
+			if waited := time.Since(began); p.IsDropped() && waited >= ownTimeout {
+				t.Remark("it gives up after %v without an answer; a busy server may need longer", waited.Round(time.Second))
+				p.Ignore()
+				return
 			}
 			p.Silent(0) // fails if the connection has ended
 			p.Send(sum)

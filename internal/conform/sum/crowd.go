@@ -37,6 +37,12 @@ var crowdChecks = []*conform.Check{
 		TestServer: manyClients,
 	},
 	{
+		ID: "sum-silence-allowed", Rule: proto.P70, Also: []proto.Rule{proto.S4}, Points: 1, Phase: conform.Alone,
+		Title:      "A client that sends nothing for six seconds is still served",
+		Hint:       "Clients pause between their requests. Give a client's socket no timeout, or one of an hour.",
+		TestServer: func(t *conform.ServerT) { t.Connect("alice").OutlastsSilence("1+2") },
+	},
+	{
 		ID: "sum-reset", Rule: proto.S4, Points: 1, Phase: conform.Last,
 		Title: "A connection that is reset in the middle of a request does not affect others",
 		Hint:  "An exception in one client's thread ends the whole program.",

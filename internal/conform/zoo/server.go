@@ -139,6 +139,13 @@ const lingering = time.Second
 // is long enough for the checker's clock, which slows down on a busy machine.
 const late = 2500 * time.Millisecond
 
+// limitSilence comes before a server reads a line.
+func (f flaws) limitSilence(conn net.Conn) {
+	if f.has("read-timeout-of-5-s") || f.has("sum-read-timeout-of-5-s") {
+		_ = conn.SetReadDeadline(time.Now().Add(5 * time.Second))
+	}
+}
+
 // hangUp closes a connection in order (P-15). It half-closes and keeps reading, so that
 // no reset destroys the last line.
 func hangUp(conn net.Conn, f flaws) {
@@ -245,6 +252,7 @@ func (c *chat) converse(m *member) error {
 	var opening []string // the first three lines
 	for first := true; ; first = false {
 		m.out.awaitRoom()
+		c.limitSilence(m.conn)
 		line, err := next()
 		if len(opening) < 3 {
 			opening = append(opening, line)

@@ -146,6 +146,7 @@ var chatFlaws = []flaw{
 	{"token-endless-tries", proto.X13, "token-three-tries", "allows any number of guesses at its token, " + Token},
 
 	// Spam and load.
+	{"read-timeout-of-5-s", proto.P70, "silence-allowed", "disconnects a client that has sent nothing for five seconds"},
 	{"no-spam-filter", proto.P60, "spam-eleventh-refused", "has no spam filter"},
 	{"hangs-at-spam", proto.P43, "burst-answered", "stops to serve a client that publishes more than ten messages within a second"},
 	{"blocks-for-ever", proto.P60, "spam-block-ends", "blocks a client forever"},

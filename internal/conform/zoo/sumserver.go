@@ -38,6 +38,7 @@ func (s sum) serve(conn net.Conn) error {
 	}
 	s.welcome(conn)
 	for next, first := s.requests(conn), true; ; first = false {
+		s.limitSilence(conn)
 		request, err := next()
 		if !first && s.has("sum-answers-once") {
 			_, _ = io.Copy(io.Discard, conn)
