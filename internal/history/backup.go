@@ -86,7 +86,7 @@ func replace(ctx context.Context, name, from string, finish func(draft *os.File)
 	if err := replaceable(name); err != nil {
 		return 0, err
 	}
-	if !isPartOf(name, name+Old) && isHeld(name+Old, "") { // a kill can leave both names to one file
+	if !isHalfAside(name) && isHeld(name+Old, "") {
 		return 0, fmt.Errorf("a server uses %s, which would be overwritten: stop it first", name+Old)
 	}
 	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+unfinished+"*")
@@ -126,26 +126,46 @@ var parts = []string{"", "-wal", "-shm", "-journal"}
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
 // to any file of the name. An empty file, such as a lock creates, displaces nothing, and its
 // log gets a name that SQLite ignores. spare is an unused name in the same folder.
-//
-// If possible, the file also keeps its name until the caller replaces it. Otherwise a server could
-// start meanwhile, create another file, and leave a log that empties the caller's.
 func setAside(name, spare string) error {
-	info, err := os.Stat(name)
-	empty := err != nil || info.Size() == 0
-	for _, part := range parts {
-		var err error
-		switch {
-		case !empty && part == "" && !lockByName && os.Link(name, spare) == nil:
-			err = os.Rename(spare, name+Old)
-			_ = os.Remove(spare) // it stays if both were the same file
-		case !empty:
-			if err = os.Rename(name+part, name+Old+part); errors.Is(err, fs.ErrNotExist) {
-				err = os.Remove(name + Old + part)
-			}
-		case part != "":
-			err = os.Rename(name+part, name+part+Old)
+	if info, err := os.Stat(name); err != nil || info.Size() == 0 {
+		return besideFile(func(part string) error { return os.Rename(name+part, name+part+Old) })
+	}
+	if !isHalfAside(name) {
+		if err := displaceOld(name, spare); err != nil {
+			return err
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	}
+	return besideFile(func(part string) error { return os.Rename(name+part, name+Old+part) })
+}
+
+// isHalfAside reports whether a file already has both names, because a program was killed in setAside.
+func isHalfAside(name string) bool {
+	file, _ := os.Lstat(name) // a missing file is the same as none
+	old, _ := os.Lstat(name + Old)
+	return os.SameFile(file, old)
+}
+
+// displaceOld puts a file in the place of the old database. If its lock needs that, the file also keeps
+// its name. Otherwise a server could start, create another file, and leave a log that empties the next one.
+func displaceOld(name, spare string) error {
+	remove := func(part string) error { return os.Remove(name + Old + part) }
+	if lockByName || os.Link(name, spare) != nil { // some file systems have no links
+		if err := os.Rename(name, name+Old); err != nil {
+			return err
+		}
+		return besideFile(remove)
+	}
+	defer os.Remove(spare) // fails if it has been renamed
+	if err := besideFile(remove); err != nil {
+		return err
+	}
+	return os.Rename(spare, name+Old)
+}
+
+// besideFile calls do for the [parts] except the file itself. They may be missing.
+func besideFile(do func(part string) error) error {
+	for _, part := range parts[1:] {
+		if err := do(part); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -245,7 +265,7 @@ func (l *Log) preserveBackup() error {
 			return l.preserveIfLost(name, end)
 		}
 		if !staysUnreadable(name, unreadable) {
-			return fmt.Errorf("%s: %w", name, unreadable)
+			return fmt.Errorf("%s: %w; if this lasts, move that file away", name, unreadable)
 		}
 		kept := fmt.Sprint(name, ".unreadable-", time.Now().UnixMicro())
 		if err := os.Rename(name, kept); err != nil {
@@ -260,7 +280,7 @@ func (l *Log) preserveBackup() error {
 // an absent disk passes, and must not leave another copy each time.
 func staysUnreadable(name string, cause error) bool {
 	_, err := firstByte(name)
-	return errors.Is(err, fs.ErrPermission) || err == nil && !hasCode(cause, cannotOpen)
+	return errors.Is(err, fs.ErrPermission) || err == nil && !errors.Is(cause, errCannotOpen)
 }
 
 // firstByte must not get a file that SQLite has open in this program, see [lock].

@@ -47,6 +47,8 @@ func immutable() string {
 	return options + "&vfs=unix-none"
 }
 
+var errCannotOpen = errors.New("cannot open it: you need permission to read it, and its -wal and -shm files if there are any")
+
 // readWith opens a history file with these options of SQLite.
 func readWith(name, options string, do func(*file) error) error {
 	db, err := sql.Open("sqlite", dsn(name, options))
@@ -56,7 +58,7 @@ func readWith(name, options string, do func(*file) error) error {
 	defer db.Close()
 	switch isNew, err := identify(db); {
 	case hasCode(err, cannotOpen):
-		return errors.New("cannot open it: you need permission to read it, and its -wal and -shm files if there are any")
+		return errCannotOpen
 	case err != nil:
 		return err
 	case isNew:

@@ -111,3 +111,18 @@ func TestRestoreNeverFreesTheName(t *testing.T) {
 		}
 	}
 }
+
+// A restore was killed after it had set the log aside. That log has the newest messages of the old file.
+func TestRepeatedRestoreKeepsTheOldLog(t *testing.T) {
+	for _, wasKilled := range []bool{false, true} {
+		file := stored(t, "one")
+		log := file + history.Old + "-wal"
+		if must(t, os.WriteFile(log, []byte("changes"), 0o600)); wasKilled {
+			must(t, os.Link(file, file+history.Old))
+		}
+		_, err := history.Restore(t.Context(), file, stored(t, "two"), noon)
+		if _, gone := os.Stat(log); err != nil || (gone == nil) != wasKilled {
+			t.Errorf("killed: %v; the restore: %v; the log: %v", wasKilled, err, gone)
+		}
+	}
+}
