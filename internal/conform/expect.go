@@ -167,8 +167,8 @@ func (p *Peer) QuietBecause(why func(got string) string) {
 	p.Expect(Want{Says: "only the answer to " + Quote(p.fence.Command) + ", " + p.fence.Says, Is: p.fence.Is, Why: why})
 }
 
-// OutlastsSilence fails the check if a server answers a request at first, but not after p has been
-// silent for longer than a hasty timeout (P-70). Other checks judge the answers.
+// OutlastsSilence fails the check if a server answers a request at first, but not after some
+// seconds of silence (P-70). Other checks judge the answers.
 func (p *Peer) OutlastsSilence(request string) {
 	const idle = 6 * time.Second
 	for range 2 {

@@ -88,13 +88,15 @@ var scriptChecks = []*conform.Check{
 			p, sum := asked(t)
 			t.Note("The answer comes %v late. Until then, the client must send nothing.", late)
 			began := time.Now()
-			if line, ok := p.Line(late); ok {
-				t.FailBecause("it did not wait for the answer", conform.ExtraLine, "nothing before the answer", "it sent %s", conform.Quote(line+"\n"))
-			}
-			if waited := time.Since(began); p.IsDropped() && waited >= ownTimeout {
+			line, sent := p.Line(late)
+			left := line == "game over" || !sent && p.IsDropped()
+			if waited := time.Since(began); left && waited >= ownTimeout {
 				t.Remark("it gives up after %v without an answer; a busy server may need longer", waited.Round(time.Second))
 				p.Ignore()
 				return
+			}
+			if sent {
+				t.FailBecause("it did not wait for the answer", conform.ExtraLine, "nothing before the answer", "it sent %s", conform.Quote(line+"\n"))
 			}
 			p.Silent(0) // fails if the connection has ended
 			p.Send(sum)
