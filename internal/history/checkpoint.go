@@ -80,7 +80,7 @@ func (f *file) copyStep() {
 // maxPile is how many pages a removal or a merge lets wait in the log, about 16 MiB.
 const maxPile = 4096
 
-// awaitRoom follows a step of a removal or a merge, and waits while more than most pages of the log cannot be copied.
+// awaitRoom runs between the steps of a removal or a merge, and waits while more than most pages of the log cannot be copied.
 // Meanwhile a removal would free nothing: one of 155 MB added 737 MiB to the log.
 func (f *file) awaitRoom(ctx context.Context, most int) error {
 	for until := time.Now().Add(lockTime); f.uncopied() > most; f.copyStep() {
