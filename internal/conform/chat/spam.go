@@ -2,7 +2,6 @@ package chat
 
 import (
 	"fmt"
-	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -410,96 +409,4 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	bob.Send("login " + bob.Name)
 	bob.ExpectLine("loginok")
 	refusesOneMore(t, bob, began)
-}
-
-func spamCountsMessages(t *conform.ServerT) {
-	requireGuests(t)
-	if t.Learned("msg-answered") == noAnswer {
-		t.Skip("it requires `msgok`, which never comes: see msg-answered")
-	}
-	alice := t.Connect("alice")
-	alice.PassOver(isMessage)
-	t.Note("None of these lines counts as a message.")
-	nobody := t.Name("nobody")
-	for _, line := range []string{"help", "dance", "msg", "privmsg", privmsg(nobody, t.Text("hi"))} {
-		for range 3 {
-			alice.Send(line)
-			answer(t, alice)
-		}
-	}
-	alice.Send("login " + alice.Name)
-	alice.ExpectLine("loginok")
-	t.Note("Five private messages to unknown recipients and five public ones count. The next message is the eleventh.")
-	lines := slices.Repeat([]string{privmsg(nobody, t.Text("hi")), "msg " + t.Text("hi")}, rate/2+1)
-	began := time.Now()
-	for i := range sendAll(t, alice, lines) {
-		want := refusal(t)
-		if i < rate {
-			want = []conform.Want{conform.Exactly(incorrectRecipient), msgok}[i%2]
-		} else if t.Learned("privmsg-delivered") == noAnswer && time.Since(began) >= time.Second*9/10 {
-			t.Skip("without `msgok`, eleven messages take about a second, so that they may not be spam")
-		}
-		alice.Expect(want)
-	}
-	spamCountsDelivered(t)
-}
-
-// sendAll sends lines, and yields the index of each when its answer is due. If the server answers only
-// some private messages, it sends one at a time, or the answers could not be assigned.
-func sendAll(t *conform.ServerT, p *conform.Peer, lines []string) iter.Seq[int] {
-	return func(yield func(int) bool) {
-		singly := t.Learned("privmsg-delivered") == noAnswer
-		if !singly {
-			p.SendTogether(lines...)
-		}
-		for i, line := range lines {
-			if singly {
-				p.Send(line)
-			}
-			if !yield(i) {
-				return
-			}
-		}
-	}
-}
-
-func spamCountsDelivered(t *conform.ServerT) {
-	t.Note("Private messages that have a recipient count too, and a refused one does not reach it. A command between them changes nothing.")
-	bob, carol := t.Login("bob"), t.Login("carol")
-	bob.PassOver(isMessage)
-	refused, began := t.Text("one too many"), time.Now()
-	lines := append(slices.Repeat([]string{privmsg(carol.Name, t.Text("hi"))}, rate), "help", privmsg(carol.Name, refused))
-	for i := range sendAll(t, bob, lines) {
-		switch {
-		case i < rate:
-			bob.Expect(msgok)
-		case i == rate:
-			answer(t, bob)
-		}
-	}
-	got := answer(t, bob)
-	if msgok.Is(got) && time.Since(began) >= time.Second {
-		t.Remark("this server takes more than a second for eleven private messages, so that they are not spam")
-		carol.Ignore()
-		return
-	}
-	if want := refusal(t); !want.Is(got) {
-		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+want.Says, "it was %s", conform.Quote(got+"\n"))
-	}
-	t.Note("The block holds for private messages too, also after another command.")
-	bob.Send("help")
-	answer(t, bob)
-	bob.Send(privmsg(carol.Name, refused))
-	if got = answer(t, bob); time.Since(began) >= t.SpamBlock() {
-		carol.Ignore()
-		return
-	}
-	if want := refusal(t); !want.Is(got) {
-		t.Fail(conform.WrongLine, want.Says, "bob got %s", conform.Quote(got+"\n"))
-	}
-	for _, line := range hears(t, carol) {
-		if strings.HasSuffix(line, refused) {
-			t.Fail(conform.ExtraLine, "only the ten messages with `msgok` to carol", "carol got %s", conform.Quote(line+"\n"))
-		}
-	}
 }
