@@ -16,8 +16,12 @@ import (
 // destroys nothing, such as a backup of a history that has just been lost.
 const Old = ".old"
 
-// unfinished and a random number are added to the name of a copy until it is checked.
-const unfinished = ".unfinished-"
+// unfinished and a random number are added to the name of a copy until it is checked. A server
+// marks its own, so that it never removes one that an operator is writing.
+const (
+	unfinished         = ".unfinished-"
+	unfinishedOfServer = unfinished + "server-"
+)
 
 // backupRetry is the longest pause after a failed backup.
 const backupRetry = 10 * time.Minute
@@ -26,20 +30,20 @@ const backupRetry = 10 * time.Minute
 // A server may write meanwhile. The copy gets the name to only when it is checked and on disk.
 func Backup(ctx context.Context, name, to string) (messages int64, err error) {
 	err = operating(name, func() (err error) {
-		messages, err = backup(ctx, name, to)
+		messages, err = backup(ctx, name, to, unfinished)
 		return err
 	})
 	return messages, err
 }
 
-func backup(ctx context.Context, name, to string) (messages int64, err error) {
+func backup(ctx context.Context, name, to, ending string) (messages int64, err error) {
 	if isPartOf(name, to) || isPartOf(name, to+Old) || isInUse(to) {
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
 	if isForeign(to) {
 		return 0, fmt.Errorf("%s is not an earlier backup: choose another name, or delete that file", to)
 	}
-	return replace(ctx, to, name, func(*os.File) error { return nil })
+	return replace(ctx, to, name, ending, func(*os.File) error { return nil })
 }
 
 // isInUse reports whether a server may use a file, or its log has changes. A mere reader leaves an empty log.
@@ -49,7 +53,7 @@ func isInUse(name string) bool {
 
 // Restore replaces a history file by the contents of a backup, and returns the number of
 // messages. The file may be missing or damaged, but no server may use it ([ErrInUse]). It keeps
-// its owner and mode. Clients learn that messages from before now may be missing.
+// its owner and rights. Clients learn that messages from before now may be missing.
 func Restore(ctx context.Context, name, from string, now time.Time) (messages int64, err error) {
 	_, missing := os.Stat(name)
 	l, err := newLock(name)
@@ -60,7 +64,7 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 		return 0, fmt.Errorf("history file %s: %w", name, err)
 	}
 	defer l.release()
-	messages, err = replace(ctx, l.name, from, func(draft *os.File) error {
+	messages, err = replace(ctx, l.name, from, unfinished, func(draft *os.File) error {
 		err := readWrite(draft.Name(), func(f *file) error {
 			var newest int64
 			if err := f.read.QueryRow("SELECT coalesce(max(newest), 0) FROM state").Scan(&newest); err != nil {
@@ -69,7 +73,7 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 			return f.change(lostUpTo, beyond(newest, now))
 		})
 		// Not by name: the folder's owner could make root change any file, through a link.
-		return errors.Join(err, draft.Chmod(l.held.Mode()), ownLike(draft, l.name))
+		return errors.Join(err, shareLike(draft, l.name, l.held), ownLike(draft, l.name))
 	})
 	if err == nil {
 		return messages, nil
@@ -80,16 +84,16 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 	return 0, fmt.Errorf("cannot restore %s: %w", from, err)
 }
 
-// replace puts a copy of the history file from in the place of name. finish may change the
-// copy before that.
-func replace(ctx context.Context, name, from string, finish func(draft *os.File) error) (messages int64, err error) {
+// replace puts a copy of the history file from in the place of name. Until then, the name of
+// the copy has this ending, and finish may change its contents and rights.
+func replace(ctx context.Context, name, from, ending string, finish func(draft *os.File) error) (messages int64, err error) {
 	if err := replaceable(name); err != nil {
 		return 0, err
 	}
 	if !isHalfAside(name) && isHeld(name+Old, "") {
 		return 0, fmt.Errorf("a server uses %s, which would be overwritten: stop it first", name+Old)
 	}
-	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+unfinished+"*")
+	draft, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+ending+"*")
 	if err != nil {
 		return 0, err
 	}
@@ -217,7 +221,7 @@ func removeUnfinished(name string) {
 	folder := filepath.Dir(name)
 	entries, _ := os.ReadDir(folder) // the next backup reports a folder that does not work
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), filepath.Base(name)+unfinished) {
+		if strings.HasPrefix(entry.Name(), filepath.Base(name)+unfinishedOfServer) {
 			_ = os.Remove(filepath.Join(folder, entry.Name()))
 		}
 	}
@@ -234,7 +238,7 @@ func (l *Log) backUpNow() error {
 	if err := l.preserveBackup(); err != nil {
 		return err
 	}
-	messages, err := backup(l.life, l.lock.name, l.opts.Backup)
+	messages, err := backup(l.life, l.lock.name, l.opts.Backup, unfinishedOfServer)
 	if err == nil {
 		l.backedUp.Store(began.Unix())
 		l.log.Info("backed up the history", "file", l.opts.Backup, "messages", messages, "seconds", time.Since(began).Seconds())

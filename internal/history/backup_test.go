@@ -226,7 +226,7 @@ func TestRestoreOfAMissingFile(t *testing.T) {
 // A server that is killed during a backup begins another at its next start, again and again.
 func TestKilledBackupsDoNotPileUp(t *testing.T) {
 	log, backup := make(firstLines, 10), filepath.Join(t.TempDir(), "backup[1].db")
-	stays := map[string]bool{".unfinished-1": false, ".unfinished-1-journal": false, "2.unfinished-1": true, history.Old: true}
+	stays := map[string]bool{".unfinished-server-1": false, ".unfinished-server-1-journal": false, "2.unfinished-server-1": true, history.Old: true}
 	for ending := range stays {
 		must(t, os.WriteFile(backup+ending, nil, 0o600))
 	}

@@ -8,6 +8,15 @@ import (
 	"syscall"
 )
 
+// shareLike gives a file the group, access control list and mode of another, which info describes. Without
+// the first two, that mode would admit other people. So the file stays private if they are refused.
+func shareLike(f *os.File, other string, info os.FileInfo) error {
+	if f.Chown(-1, int(info.Sys().(*syscall.Stat_t).Gid)) != nil || copyACL(f, other) != nil {
+		return f.Chmod(info.Mode() &^ 0o077)
+	}
+	return f.Chmod(info.Mode())
+}
+
 // ownLike gives a file the owner and group of another, if root runs the program. Otherwise a
 // server could not open what root has restored. An empty file of root, such as a lock creates, stands
 // for its folder.

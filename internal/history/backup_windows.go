@@ -2,6 +2,9 @@ package history
 
 import "os"
 
+// shareLike does nothing, like ownLike.
+func shareLike(*os.File, string, os.FileInfo) error { return nil }
+
 // ownLike does nothing: a file inherits the permissions of its folder.
 func ownLike(*os.File, string) error { return nil }
 

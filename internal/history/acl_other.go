@@ -1,0 +1,8 @@
+//go:build unix && !linux
+
+package history
+
+import "os"
+
+// copyACL knows access control lists only on Linux.
+func copyACL(*os.File, string) error { return nil }
