@@ -167,18 +167,20 @@ func (p *Peer) QuietBecause(why func(got string) string) {
 	p.Expect(Want{Says: "only the answer to " + Quote(p.fence.Command) + ", " + p.fence.Says, Is: p.fence.Is, Why: why})
 }
 
+// Idle is how long a client stays silent to find a hasty timeout. P-70 allows an hour.
+const Idle = 6 * time.Second
+
 // OutlastsSilence fails the check if a server answers a request at first, but not after some
 // seconds of silence (P-70). Other checks judge the answers.
 func (p *Peer) OutlastsSilence(request string) {
-	const idle = 6 * time.Second
 	for range 2 {
 		p.Send(request)
 		if _, ok := p.Line(p.t.opts.Timeout); !ok {
 			p.t.Skip("it requires two answers to %s, which did not come", Quote(request+"\n"))
 		}
 	}
-	p.t.Note("The client %s sends nothing for %v.", p.Who, idle)
-	p.t.Pause(idle)
+	p.t.Note("The client %s sends nothing for %v.", p.Who, Idle)
+	p.t.Pause(Idle)
 	_, _ = p.nextExcept(Gap, skipAll) // a farewell is no answer
 	p.TrySend(request + "\n")
 	anything := Want{Says: "an answer to " + Quote(request+"\n"), Is: func(string) bool { return true }}

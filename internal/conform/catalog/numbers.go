@@ -49,15 +49,14 @@ func Numbers() []Number {
 			"P-60",
 			[]string{"11th", "1 s", "10 s", "11", "10", "150 ms", "10.5 s", "1", "1,000,000", "0"},
 			[]string{"spam-eleventh-refused", "spam-second", "spam-block-ends", "spam-block-not-prolonged", "spam-steady-talk"},
-			"The last twentieth of the second or of the block may be missing. A block that counts from the first of the eleven passes. " +
-				"The server's tests cover its settings.",
+			"The last twentieth of the second or of the block may be missing. The server's tests cover its settings.",
 		},
 		{"P-61", []string{"1", "10"}, []string{"spam-block-not-prolonged"}, "N must be exact in the last quarter of the block; at first, 1 to 10 will do."},
 		{
 			"P-70",
 			[]string{"1 hour"},
-			[]string{"silence-allowed", "sum-silence-allowed"},
-			"The checks wait for 6 s, and only after a whole command. The server's tests cover the hour with a simulated clock.",
+			[]string{"silence-allowed", "silence-anywhere", "sum-silence-allowed"},
+			"The checks wait for 6 s, the warm-up's only after a whole request. The server's tests cover the hour with a simulated clock.",
 		},
 		{
 			"P-71",

@@ -376,3 +376,18 @@ func TestSlowAcceptSurvivesResets(t *testing.T) {
 		}
 	}
 }
+
+// The assignment blocks a client that has sent over ten messages. It does not say what becomes of the eleventh.
+func TestBlockMayBeginAfterTheEleventh(t *testing.T) {
+	opts := conform.Options{Address: startWrong(t, "blocks-after-the-eleventh"), SpamBlock: block}
+	opts.Only = []string{"spam-eleventh-refused", "spam-refused-not-delivered", "spam-block-ends", "spam-steady-talk"}
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if r.Status == conform.Failed || r.Status == conform.Skipped {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+	opts.Dialect = conform.DialectParley
+	if r := runAlone(t, "spam-eleventh-refused", opts); r.Status != conform.Failed {
+		t.Errorf("in parley's dialect: %s", r.Status)
+	}
+}

@@ -45,6 +45,13 @@ var lifetime = []*conform.Check{
 		TestServer: func(t *conform.ServerT) { t.Connect("alice").OutlastsSilence(t.Fence().Command) },
 	},
 	{
+		ID: "silence-anywhere", Rule: proto.P70, Also: []proto.Rule{proto.P6}, Step: conform.ExtraStep, Strict: true,
+		Title:      "A client may be silent before its first line, and in the middle of a line",
+		Hint:       "If a read has a timeout, keep the connection and the bytes that have come so far.",
+		Needs:      []string{"cut-help"},
+		TestServer: silenceAnywhere,
+	},
+	{
 		ID: "effects-before-answers", Rule: proto.P84, Step: conform.ExtraStep, Points: 1,
 		Title:      "After the answer to a command, everybody sees its effect",
 		Hint:       "Complete the command first, then answer.",
@@ -404,4 +411,20 @@ func endlessLine(t *conform.ServerT) {
 		e.Quiet()
 	}
 	stillServes(t, peers[0], peers[1])
+}
+
+func silenceAnywhere(t *conform.ServerT) {
+	requireGuests(t)
+	alice, bob := t.Connect("alice"), t.Dial("bob")
+	list := usual(t, alice, "help")
+	t.Note("Alice sends half a command, and bob nothing. Both go on after %v.", conform.Idle)
+	alice.SendParts("he")
+	t.Pause(conform.Idle)
+	alice.TrySend("lp\n")
+	bob.TrySend("help\n")
+	isList := func(line string) bool { return startOf(line) == startOf(list) }
+	for _, p := range []*conform.Peer{alice, bob} {
+		p.PassOver(isMessage)
+		p.Expect(conform.Want{Says: "the answer to " + conform.Quote("help\n"), Is: isList})
+	}
 }

@@ -283,7 +283,7 @@ func spamSecond(t *conform.ServerT) {
 func letsAll(t *conform.ServerT, p *conform.Peer, n int) {
 	var lines []string
 	for i := range n {
-		lines = append(lines, "msg "+t.Text(fmt.Sprintf("%s %d", p.Who, i+1)))
+		lines = append(lines, "msg "+burstText(t, p, i+1))
 	}
 	p.SendTogether(lines...)
 	for range lines {

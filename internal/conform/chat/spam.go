@@ -89,7 +89,7 @@ var spam = []*conform.Check{
 const rate = 10
 
 const (
-	noFilter      = "this server accepts eleven messages at once; the assignment does not require a spam filter"
+	noFilter      = "this server accepts eleven messages at once, and refuses no twelfth; the assignment does not require a spam filter"
 	acceptsEleven = "it accepts more than ten messages within a second"
 )
 
@@ -135,11 +135,26 @@ func burst(t *conform.ServerT, p *conform.Peer) string {
 	return p.Expect(conform.Want{Says: "an answer to the eleventh message", Is: func(string) bool { return true }})
 }
 
+// orTwelfth returns the answer to the eleventh message or a refusal of the next, and that message's number.
+// In the course, the eleventh may be accepted and still begin a block.
+func orTwelfth(t *conform.ServerT, p *conform.Peer, eleventh string) (answer string, number int) {
+	if t.Course() && msgok.Is(eleventh) && p.TrySend("msg "+burstText(t, p, rate+2)+"\n") {
+		if twelfth, _ := p.Line(time.Second); isMessageError(twelfth) {
+			return twelfth, rate + 2
+		}
+	}
+	return eleventh, rate + 1
+}
+
+func burstText(t *conform.ServerT, p *conform.Peer, number int) string {
+	return t.Text(fmt.Sprintf("%s %d", p.Who, number))
+}
+
 // sendBurst sends eleven messages from p in one segment.
 func sendBurst(t *conform.ServerT, p *conform.Peer) {
 	var lines []string
 	for i := range rate + 1 {
-		lines = append(lines, "msg "+t.Text(fmt.Sprintf("%s %d", p.Who, i+1)))
+		lines = append(lines, "msg "+burstText(t, p, i+1))
 	}
 	p.SendTogether(lines...)
 }
@@ -149,6 +164,7 @@ type block struct {
 	*conform.Peer
 	begun time.Time // at the latest when the block began
 	known time.Time // at the earliest when the block began
+	first int       // the number of the first refused message
 }
 
 // blocked connects a client and causes a block. If that fails, it skips the check:
@@ -157,8 +173,8 @@ func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
 	for _, who := range []string{"alice", "alicia"} { // a server that counts by full seconds may begin a new one
 		p := connect(who)
 		begun := time.Now()
-		if isMessageError(burst(t, p)) {
-			return block{p, begun, time.Now()}
+		if got, number := orTwelfth(t, p, burst(t, p)); isMessageError(got) {
+			return block{p, begun, time.Now(), number}
 		}
 		p.Leave()
 	}
@@ -169,16 +185,37 @@ func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
 	panic("unreachable: Skip ends the check")
 }
 
+// blockedAfterAPause is blocked with a pause before the eleventh message. That shows from which message
+// the block counts, which the course leaves open.
+func blockedAfterAPause(t *conform.ServerT) block {
+	if t.Course() {
+		return blocked(t, chatters(t))
+	}
+	p := chatter(t, "alice1")
+	p.PassOver(isMessage)
+	letsAll(t, p, rate)
+	t.Pause(700 * time.Millisecond)
+	begun := time.Now()
+	p.Send("msg " + burstText(t, p, rate+1))
+	if isMessageError(answer(t, p)) {
+		return block{p, begun, time.Now(), rate + 1}
+	}
+	p.Leave() // on a busy machine, the second may be over
+	return blocked(t, chatters(t))
+}
+
 // isOver reports whether the block may be over.
 func (b block) isOver(t *conform.ServerT) bool { return time.Since(b.begun) >= t.SpamBlock() }
 
 func spamEleventhRefused(t *conform.ServerT) {
 	t.Note("Alice sends eleven messages in one segment.")
-	got, slow := "", false
+	got, number, slow := "", 0, false
 	for i, who := range []string{"alice", "bob", "carol"} {
 		began := time.Now()
-		got = burst(t, chatter(t, who))
+		p := chatter(t, who)
+		got = burst(t, p)
 		slow = time.Since(began) >= time.Second
+		got, number = orTwelfth(t, p, got)
 		if !msgok.Is(got) || !slow && (i > 0 || !t.Course()) {
 			break
 		}
@@ -197,6 +234,9 @@ func spamEleventhRefused(t *conform.ServerT) {
 		}
 		t.FailBecause(cause, conform.WrongLine, "as the answer to the eleventh message: "+want.Says, "it was %s", conform.Quote(got+"\n"))
 	}
+	if number > rate+1 {
+		t.Remark("it refuses the twelfth message; parley already refuses the eleventh")
+	}
 	if most := roundedUp(t.SpamBlock()); !isRefusal(got, 1, most) {
 		t.Remark("it refuses with %s; parley also says for how long: %s", conform.Quote(got+"\n"), conform.Quote(fmt.Sprintf("msgerr spam, blocked for %d s\n", most)))
 	}
@@ -207,8 +247,8 @@ func spamRefusedNotDelivered(t *conform.ServerT) {
 	alice := blocked(t, chatters(t))
 	answered := stillRefused(t, alice, "once more")
 	for _, line := range hears(t, bob) {
-		if strings.HasSuffix(line, t.Text(fmt.Sprintf("%s %d", alice.Who, rate+1))) || strings.HasSuffix(line, t.Text("once more")) {
-			t.FailBecause("it answers with an error but still delivers the message", conform.ExtraLine, "only the ten messages with `msgok` to bob", "bob got %s", conform.Quote(line+"\n"))
+		if strings.HasSuffix(line, burstText(t, alice.Peer, alice.first)) || strings.HasSuffix(line, t.Text("once more")) {
+			t.FailBecause("it answers with an error but still delivers the message", conform.ExtraLine, "only the messages with `msgok` to bob", "bob got %s", conform.Quote(line+"\n"))
 		}
 	}
 	switch {
@@ -276,7 +316,7 @@ func refusesOneMore(t *conform.ServerT, p *conform.Peer, began time.Time) {
 }
 
 func spamBlockNotProlonged(t *conform.ServerT) {
-	alice := blocked(t, chatters(t))
+	alice := blockedAfterAPause(t)
 	late := t.SpamBlock() * 7 / 10
 	t.Note("After %v, within the block of %v, alice sends another message.", late, t.SpamBlock())
 	t.Pause(late)

@@ -354,7 +354,7 @@ func (w *wrong) spams(g *guest) bool {
 		if w.flaw != "blocks-everybody" {
 			*recent = nil
 		}
-		return true
+		return w.flaw != "blocks-after-the-eleventh"
 	}
 	return false
 }

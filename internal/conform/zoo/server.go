@@ -184,6 +184,7 @@ func (c *chat) join(conn net.Conn) *member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := &member{conn: conn, out: newOutbox(c.flaws), spam: spamFilter{within: time.Second, block: c.opts.SpamBlock}}
+	m.spam.backdates = c.has("blocks-from-the-first")
 	if c.has("counts-half-a-second") {
 		m.spam.within /= 2
 	}

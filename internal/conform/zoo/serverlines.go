@@ -32,6 +32,7 @@ type lines struct {
 	buf      []byte
 	skipping bool // until the end of a long line
 	keepCR   bool
+	hasty    bool              // forgets the beginning of a line after five seconds
 	inRunes  bool              // measures a complete line in characters
 	freeCR   bool              // measures a complete line without its CR
 	refused  func([]byte) bool // knows the beginnings that need no LF; nil after the first line
@@ -113,7 +114,11 @@ func (l *lines) length(line string) int {
 
 // read reads one segment.
 func (l *lines) read() error {
+	began := time.Now()
 	segment, err := readSegment(l.conn, 4096)
+	if l.hasty && time.Since(began) > 5*time.Second {
+		l.buf = nil
+	}
 	l.buf = append(l.buf, segment...)
 	return err
 }
@@ -155,6 +160,8 @@ func linesOf(conn net.Conn, f flaws) source {
 		return spinning(l)
 	case f.has("ignores-the-end"):
 		return readingOn(l)
+	case f.has("forgets-a-slow-line"):
+		l.hasty = true
 	case f.has("keeps-the-cr"):
 		l.keepCR = true
 	}

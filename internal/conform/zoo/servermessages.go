@@ -348,6 +348,8 @@ type spamFilter struct {
 	block  time.Duration
 	until  time.Time   // the end of the block
 	times  []time.Time // of the last messages, up to spamRate
+
+	backdates bool // a block counts from the first of those
 }
 
 // left counts a message. It returns how long messages are refused, including this one,
@@ -357,6 +359,9 @@ func (f *spamFilter) left(now time.Time) (left time.Duration, begins bool) {
 		return f.until.Sub(now), false
 	}
 	if len(f.times) == spamRate && now.Sub(f.times[0]) < f.within {
+		if f.backdates {
+			now = f.times[0]
+		}
 		f.until, f.times = now.Add(f.block), nil
 		return f.block, true
 	}

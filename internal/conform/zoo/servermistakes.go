@@ -147,6 +147,7 @@ var chatFlaws = []flaw{
 
 	// Spam and load.
 	{"read-timeout-of-5-s", proto.P70, "silence-allowed", "disconnects a client that has sent nothing for five seconds"},
+	{"forgets-a-slow-line", proto.P70, "silence-anywhere", "forgets the beginning of a line if its end comes five seconds later"},
 	{"no-spam-filter", proto.P60, "spam-eleventh-refused", "has no spam filter"},
 	{"hangs-at-spam", proto.P43, "burst-answered", "stops to serve a client that publishes more than ten messages within a second"},
 	{"blocks-for-ever", proto.P60, "spam-block-ends", "blocks a client forever"},
@@ -156,6 +157,7 @@ var chatFlaws = []flaw{
 	{"counts-fixed-seconds", proto.P60, "spam-second", "forgets all messages when the first one is a second old"},
 	{"counts-the-first-second", proto.P60, "spam-steady-talk", "always compares with the time of the first message"},
 	{"blocks-for-less", proto.P61, "spam-block-not-prolonged", "ends a block after three quarters of its time"},
+	{"blocks-from-the-first", proto.P61, "spam-block-not-prolonged", "counts the time of a block from the first of the eleven messages"},
 	{"blocks-again-for-less", proto.P60, "spam-block-ends", "blocks a client for only one second the next time"},
 	{"help-resets-the-count", proto.P60, "spam-counts-messages", "forgets a client's messages when it sends another command"},
 	{"help-ends-the-block", proto.P60, "spam-counts-messages", "ends a block when the client sends another command"},
