@@ -3,13 +3,16 @@ package e2e
 import (
 	"bufio"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 )
@@ -28,7 +31,7 @@ var proxies = map[string]proxy{
 		http { access_log off; client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t; %s }`,
 		"-e stderr -p . -c config", 1,
 	},
-	"caddy":   {"caddyfile", "{\nadmin off\nauto_https disable_redirects\ndefault_bind 127.0.0.1\n}\n%s", "run --adapter caddyfile --config config", 1},
+	"caddy":   {"caddyfile", "%s", "run --adapter caddyfile --config config", 1},
 	"haproxy": {"haproxy", "global\nmaxconn 100\n%s", "-db -f config", 2},
 }
 
@@ -57,6 +60,7 @@ func behind(t *testing.T, name string, changes ...string) site {
 	settings := write(t, dir, "parley.toml", strings.Join(blocks(t, "toml")[:p.settings], ""))
 	s := site{serve(t, "--config", settings, "--log-level", "info"), filepath.Join(dir, "chat.pem"), freePort(t), freePort(t), freePort(t)}
 	here := strings.NewReplacer(append(changes, "/etc/ssl/parley", dir, "127.0.0.1:8080", s.pages, "127.0.0.1:1310", s.chat,
+		"servers {", "admin off\nauto_https disable_redirects\ndefault_bind 127.0.0.1\nservers {",
 		"listen 443", "listen 127.0.0.1:"+s.https, "bind :", "bind 127.0.0.1:", "443", s.https, "1300", s.plain, "1380", s.secure)...)
 	write(t, dir, "config", fmt.Sprintf(p.around, here.Replace(blocks(t, p.language)[0])))
 	daemon(t, dir, s.https, name, strings.Fields(p.command)...)
@@ -153,4 +157,21 @@ func TestTokenThroughProxy(t *testing.T) {
 	s.chat = "127.0.0.1:" + s.plain
 	s.dial().expect("cmderr token")
 	s.log.await(t, "token_needs_tls")
+}
+
+// An unfinished request never reaches parley's limits, and Caddy has none by default.
+func TestCaddyEndsUnfinishedRequests(t *testing.T) {
+	s := behind(t, "caddy", "30s", "3s")
+	var clients []*client
+	for _, rest := range []string{"", "\nContent-Length: 9\r\n\r"} {
+		c := s.dialFrom("127.0.0.7", s.https)
+		c.send("GET /chat/ HTTP/1.1\r\nHost: " + publicName + "\r" + rest)
+		must(t, c.conn.SetReadDeadline(time.Now().Add(25*time.Second)))
+		clients = append(clients, c)
+	}
+	for i, c := range clients {
+		if _, err := io.ReadAll(c.conn); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("connection %d is still open", i+1)
+		}
+	}
 }
