@@ -268,3 +268,25 @@ func TestCompletionStaysInItsConversation(t *testing.T) {
 		t.Errorf("the public draft is %q", got)
 	}
 }
+
+// A small phone's keyboard leaves little height. Neither the advice of an empty room nor the wire
+// view may take the place of the draft.
+func TestNothingCoversSend(t *testing.T) {
+	tb := serve(t).open(360, 280)
+	const covering = `["#send", "#text", "#switcher"].flatMap((css) => {
+		const e = document.querySelector(css), box = e.getBoundingClientRect();
+		return [box.top + 2, box.bottom - 2].some((y) => !e.contains(document.elementFromPoint(box.x + box.width / 2, y))) ? css : [];
+	}).join()`
+	tb.wait(`!document.querySelector("#empty").hidden`)
+	for _, change := range []string{
+		`null`,
+		`document.querySelector("#text").focus(), document.execCommand("insertText", false, "several lines ".repeat(8))`,
+		`document.querySelector("#show-wire").click()`,
+	} {
+		tb.run(change)
+		tb.do(twoFrames)
+		if got := get[string](tb, covering); got != "" {
+			t.Errorf("after %s, something covers %s", change, got)
+		}
+	}
+}

@@ -1,7 +1,7 @@
 // Functions for texts: links, times, names and control characters.
 
 // Characters that change the text direction could make a link look like another one.
-const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}]+/giu;
+const url = /https?:\/\/[^\s<>"'`“”«»。，）\p{Bidi_Control}]+/giu;
 
 /** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;
@@ -127,13 +127,17 @@ export const chunks = (text) => text.match(/.{1,99}(?:\s|$)|.{100}\p{M}{0,100}/g
  * @param {string} link
  */
 function trimLink(link) {
-  let closers = 0; // closing brackets without an opening one
-  for (const c of link) closers += c === ")" ? 1 : c === "(" ? -1 : 0;
+  let [round, square] = [0, 0]; // closing brackets without an opening one
+  for (const c of link) {
+    round += c === ")" ? 1 : c === "(" ? -1 : 0;
+    square += c === "]" ? 1 : c === "[" ? -1 : 0;
+  }
   let end = link.length;
   for (; end > 0; end--) {
     const last = link[end - 1];
-    if (last === ")" && closers > 0) closers--;
-    else if (!".,;:!?…".includes(last)) break;
+    if (last === ")" && round > 0) round--;
+    else if (last === "]" && square > 0) square--;
+    else if (!".,;:!?…*".includes(last)) break;
   }
   return link.slice(0, end);
 }

@@ -27,6 +27,13 @@ test("only http and https become links", () => {
   assert.deepEqual(links("\u2066https://a.example/\u2069"), ["https://a.example/"]);
 });
 
+test("a link ends where its sentence goes on", () => {
+  const link = "https://a.example/x?a[]";
+  for (const around of ["[_]", "'_'", "**_**", "„_“", "«_»", "_。谢谢", "（_）", "([_])."]) {
+    assert.deepEqual(links(around.replace("_", link)), [link], around);
+  }
+});
+
 test("an address with an impossibly long host is no link", () => {
   const long = "漢".repeat(990);
   for (const start of ["http://", "HTTP:////"]) assert.deepEqual(links(start + long), []);
