@@ -106,11 +106,14 @@ func (p *Peer) lineEnd(mayLack bool) (lines []string) {
 	}
 	if blank {
 		p.t.Overlook(endingOf(line, blank))
-		p.t.FailBecause("it sends two newlines; the second makes an empty line, which a client takes for an answer", ExtraLine, expected,
+		p.t.FailBecause(TwoNewlines, ExtraLine, expected,
 			"%s got %s and another newline", p.Who, Quote(strings.Join(lines, "")+"\n"))
 	}
 	return lines
 }
+
+// TwoNewlines explains an empty line.
+const TwoNewlines = "it sends two newlines; the second makes an empty line, which a client takes for an answer"
 
 func isEmpty(line string) bool { return strings.TrimSuffix(line, "\r") == "" }
 

@@ -342,9 +342,12 @@ func (t *ClientT) failIfStuck(expected string) {
 
 // failIfEnded fails the check if the program has ended, or ends within d.
 func (t *ClientT) failIfEnded(expected string, d time.Duration) {
-	if !t.endsWithin(d) {
-		return
+	if t.endsWithin(d) {
+		t.failEnded("", expected)
 	}
+}
+
+func (t *ClientT) failEnded(cause, expected string) {
 	kind, ending, output := Crashed, t.rig.Ending(), quoteOr("nothing", t.rig.Tail(quotedLines))
 	switch {
 	case ending == "exit status 0":
@@ -352,13 +355,14 @@ func (t *ClientT) failIfEnded(expected string, d time.Duration) {
 	case !t.connected && (ending == "exit status 126" || ending == "exit status 127"): // from a shell or a sandbox
 		t.Fail(BrokeOff, "a program that starts", "the program cannot be started (%s): it printed %s", ending, output)
 	}
-	t.Fail(kind, expected, "the program has ended (%s); its last output: %s", ending, output)
+	t.FailBecause(cause, kind, expected, "the program has ended (%s); its last output: %s", ending, output)
 }
 
-// NotCrashed fails the check if the program has ended with an error, or does so in a moment.
-func (t *ClientT) NotCrashed() {
+// NotCrashed fails the check if the program has ended with an error, or does so in a moment. The cause
+// may be empty.
+func (t *ClientT) NotCrashed(cause string) {
 	if t.endsWithin(grace) && t.rig.Ending() != "exit status 0" {
-		t.failIfEnded("to continue", 0)
+		t.failEnded(cause, "to continue")
 	}
 }
 

@@ -132,6 +132,22 @@ func (t *T) Note(format string, args ...any) {
 	t.log.Add("", record.Note, fmt.Sprintf(format, args...))
 }
 
+// warning begins a remark that names a likely mistake.
+const warning = "warning: "
+
+// Warn remarks on a mistake that the check cannot prove. It costs no points, but even summaries show it.
+func (t *T) Warn(format string, args ...any) { t.Remark(warning+format, args...) }
+
+// Warning returns the first of the remarks that [T.Warn] has made, or "".
+func Warning(remarks []string) string {
+	for _, remark := range remarks {
+		if strings.HasPrefix(remark, warning) {
+			return remark
+		}
+	}
+	return ""
+}
+
 // Remark accepts behaviour that the assignment leaves open, and reports it.
 func (t *T) Remark(format string, args ...any) {
 	t.remarks = append(t.remarks, clip(fmt.Sprintf(format, args...)))

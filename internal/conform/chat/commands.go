@@ -84,6 +84,7 @@ func unknownCommand(t *conform.ServerT) {
 			}
 			return oneUnended
 		}))
+		noEmptyLine(t, alice, notSupported)
 	}
 }
 

@@ -155,7 +155,7 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 		"error-after-help": "answers", "error-after-msg": "msg-answered", "error-after-login": "login", "error-after-users": "users",
 		"error-after-privmsg": "privmsg-delivered", "accepts-private-twice": "privmsg-delivered",
 		"no-break-after-login": "login", "no-break-after-privmsg": "privmsg-delivered", "copy-after-msg": "msg-answered",
-		"signed-copy-after-msg": "msg-answered",
+		"signed-copy-after-msg": "msg-answered", "blank-after-cmderr": "unknown-command", "blank-after-loginerr": "name-taken",
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()

@@ -340,6 +340,7 @@ func nameTaken(t *conform.ServerT) {
 		}
 		return overlookRefusal(t, bob, got, inUse, alice.Name, "login "+t.Name("not a name"))
 	}))
+	noEmptyLine(t, bob, inUse)
 }
 
 func nameOwn(t *conform.ServerT) {

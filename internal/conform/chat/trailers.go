@@ -90,3 +90,16 @@ func noTrailer(t *conform.ServerT, p *conform.Peer, command, answer string) {
 func failTrailer(t *conform.ServerT, p *conform.Peer, cause, answer, next string) {
 	t.FailBecause(cause, conform.ExtraLine, "only "+conform.Quote(answer+"\n"), "after it, %s got %s", p.Who, conform.Quote(next+"\n"))
 }
+
+// noEmptyLine fails the check if an empty line follows the refusal which p has just got. line-end sees no
+// refusal, so other checks learn here to overlook it.
+func noEmptyLine(t *conform.ServerT, p *conform.Peer, refusal string) {
+	t.Pause(conform.Gap)
+	if next, ok := p.Peek(); !ok || next != "" {
+		return
+	}
+	if next, ok := p.Line(conform.Gap); ok && next == "" { // unless it is overlooked already
+		t.Overlook(conform.Habit{Says: "empty lines", Drop: func(line string) bool { return line == "" }})
+		failTrailer(t, p, conform.TwoNewlines, refusal, next)
+	}
+}

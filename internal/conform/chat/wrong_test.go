@@ -156,6 +156,9 @@ func (w *wrong) serve(g *guest) {
 		}
 		w.mu.Lock()
 		answer := w.answer(g, line)
+		if word, ok := strings.CutPrefix(w.flaw, "blank-after-"); ok && strings.HasPrefix(answer, word) {
+			answer += "\n"
+		}
 		if answer != "" || w.flaw == "empty-msgok" {
 			g.out <- answer
 		}

@@ -137,6 +137,7 @@ func disconnect(t *conform.ClientT) {
 
 func reconnect(t *conform.ClientT) {
 	p := connected(t)
+	t.NotCrashed("it crashes right after connecting, before the user can disconnect")
 	t.Choose("disconnect")
 	lastWords(t, p)
 	switchMode(t, accept(t, us+" again"))

@@ -39,9 +39,14 @@ func loggingIn() []*conform.Check {
 			Hint:  "The client takes the result of one recv() for one answer. A segment is not a line: read until there is a line feed.",
 		},
 		{
-			ID: "client-cut-off", Rule: proto.P7, Step: stepLogin, Points: 3, Needs: and(needLogin, reconnectID), TestClient: cutOff,
+			ID: "client-cut-off", Rule: proto.P7, Step: stepLogin, Points: 2, Needs: and(needLogin, reconnectID), TestClient: cutOff,
 			Title: "If the server closes the connection in the middle of a line, the client returns to the menu and can connect again",
 			Hint:  "Nothing catches the exception. Or the loop that reads until a line feed does not check for EOF, where recv() returns nothing again and again.",
+		},
+		{
+			ID: "client-eof-as-answer", Rule: proto.P15, Step: stepLogin, Points: 1, Needs: and(needLogin, reconnectID), TestClient: eofAsAnswer,
+			Title: "If the server closes the connection instead of answering, the client returns to the menu and can connect again",
+			Hint:  "At EOF, reading a line gives null or an empty string, and no exception. Check for that before you use the answer.",
 		},
 		{
 			ID: "client-cmderr", Rule: proto.P30, Step: stepLogin, Points: 2, Needs: and(needRefused, reconnectID), TestClient: cmderr,
@@ -157,6 +162,14 @@ func lateAnswer(t *conform.ClientT) {
 	p.Send("loginerr " + taken)
 	t.Shows(from, refusal(t))
 	logIn(t, p, "loginok")
+}
+
+func eofAsAnswer(t *conform.ClientT) {
+	p := connected(t)
+	asksToLogIn(t, p)
+	t.Note("The server stops before it answers.")
+	p.Close()
+	connectsAgain(t)
 }
 
 func cutOff(t *conform.ClientT) {

@@ -80,7 +80,7 @@ var alarm = regexp.MustCompile(`(?i)(^| )(error|failed|not|no|refused|unexpected
 func noteFalseAlarm(t *conform.ClientT, shown, accepted, afterRefusal string) {
 	for line := range strings.Lines(shown) {
 		if before, _, ok := strings.Cut(line, accepted); ok && alarm.MatchString(before) && strings.Contains(afterRefusal, before) {
-			t.Remark("it seems to take “%s” for a refusal: it shows %s; compare without the line feed, and in Java with equals()",
+			t.Warn("it seems to take “%s” for a refusal: it shows %s; compare without the line feed, and in Java with equals()",
 				accepted, conform.Quote(strings.TrimSpace(line)))
 			return
 		}

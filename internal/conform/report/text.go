@@ -10,6 +10,7 @@ import (
 
 	"parley/internal/conform"
 	"parley/internal/conform/record"
+	"parley/internal/conform/rig"
 	"parley/internal/rules"
 )
 
@@ -204,8 +205,7 @@ func (t *text) block(e *entry) {
 	}
 	if t.Brief {
 		const most = 5
-		lines := strings.Split(e.Printed, "\n")
-		Printed(t, strings.Join(lines[max(0, len(lines)-most):], "\n"))
+		Printed(t, strings.Join(rig.LastLines(e.Printed, most), "\n"))
 		return
 	}
 	if rule := e.ruleInShort(); rule != "" {

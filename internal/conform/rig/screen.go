@@ -72,8 +72,7 @@ func (s *Screen) New(from int) string {
 // returns only both ends.
 func (s *Screen) Tail(most int) string {
 	const end = 500 // bytes at each end of a line
-	lines := strings.Split(strings.TrimSpace(s.Text()), "\n")
-	lines = lines[max(0, len(lines)-most):]
+	lines := LastLines(strings.TrimSpace(s.Text()), most)
 	for i, line := range lines {
 		if len(line) > 2*end {
 			lines[i] = strings.ToValidUTF8(line[:end]+" … "+line[len(line)-end:], "")

@@ -132,7 +132,7 @@ var scriptChecks = []*conform.Check{
 			p.Send("error")
 			t.Shows(0, "error")
 			if _, ok := p.Line(patience); !ok {
-				t.NotCrashed() // what it showed may be an exception
+				t.NotCrashed("") // what it showed may be an exception
 			}
 			p.Ignore()
 		},

@@ -95,6 +95,8 @@ func (c *menuClient) readLine() (string, error) {
 		return c.decode(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"))
 	case errors.Is(err, errDies), errors.Is(err, os.ErrDeadlineExceeded):
 		return "", err
+	case line == "" && c.has("client-uses-null"):
+		return "", errDies
 	case c.has("client-reads-on-at-the-end"):
 		<-c.ctx.Done() // like a loop in which recv() returns nothing forever
 	}

@@ -20,6 +20,7 @@ var clientFlaws = []flaw{
 	{"client-writes-small-letters", proto.P50, "client-public", "converts typed text to small letters"},
 	{"client-reads-latin1", proto.P9, "client-inbox-utf8", "decodes received text as Latin-1"},
 	{"client-reads-on-at-the-end", proto.P7, "client-cut-off", "reads forever if the server closes the connection in the middle of a line"},
+	{"client-uses-null", proto.P15, "client-eof-as-answer", "crashes if it reads EOF at the beginning of a line"},
 	{"client-dies-with-the-connection", proto.P7, "client-cut-off", "ends when the server closes the connection"},
 
 	// Connections.
