@@ -98,7 +98,18 @@ func (g *Grade) Remark() string {
 	if g.Late {
 		notes = append(notes, "if run calls a build tool, move that to build: it may start too slowly")
 	}
+	if warning := g.warning(); warning != "" {
+		notes = append(notes, warning)
+	}
 	return strings.Join(notes, "; ")
+}
+
+// warning returns the first one that a check has given, or "".
+func (g *Grade) warning() (first string) {
+	for _, r := range g.results {
+		first = cmp.Or(first, conform.Warning(r.Remarks))
+	}
+	return first
 }
 
 func (g *Grade) mostlySkipped() bool { return g.count(conform.Skipped) > len(g.results)/2 }
@@ -229,6 +240,7 @@ type (
 		Kind    conform.Kind   `json:"kind"`
 		Message string         `json:"message"`
 		Cause   string         `json:"cause"`
+		Remarks []string       `json:"remarks"`
 		Took    float64        `json:"took_ms"`
 
 		overlooked bool // the failure has not blocked other checks
@@ -277,7 +289,7 @@ func (s *Step) reached(results []checkResult) int {
 }
 
 // mistakes says why a step does not have all points: a line for each failed check, and one
-// for those that could not run.
+// for those that could not run. It adds the warnings.
 func (g *Grade) mistakes(step *Step) (lines []string) {
 	skipped := 0
 	for _, r := range g.results {
@@ -287,6 +299,8 @@ func (g *Grade) mistakes(step *Step) (lines []string) {
 			lines = append(lines, proto.Visible(r.String()))
 		case r.Status == conform.Skipped && !r.Excused:
 			skipped++
+		case conform.Warning(r.Remarks) != "":
+			lines = append(lines, proto.Visible(conform.Warning(r.Remarks)))
 		}
 	}
 	if skipped > 0 {

@@ -44,7 +44,7 @@ type Job struct {
 type Outcome struct {
 	Problem   string   `json:"problem,omitempty"`   // why there is no grade
 	Incidents []string `json:"incidents,omitempty"` // what may have cost points, such as a limit
-	Printed   string   `json:"printed,omitempty"`   // the last output of a build or a program that failed
+	Printed   string   `json:"printed,omitempty"`   // a part of the output of a build or a program that failed
 	Late      bool     `json:"late,omitempty"`      // a client has not started in time, even after a rehearsal
 }
 
@@ -86,7 +86,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	defer box.release(ctx)
 	stop := box.watch(j.Limits)
 	defer func() { o.Incidents = append(o.Incidents, stop()...) }()
-	var output tail
+	var output excerpt
 	if j.Part == "" {
 		if err := j.run(ctx, box, "true", &output); err != nil {
 			return Outcome{Problem: fmt.Sprintf("%v: %s", err, &output)}
@@ -224,20 +224,25 @@ func (j *Job) run(ctx context.Context, box *box, line string, output io.Writer) 
 	return err
 }
 
-// tail stores the end of what is written to it.
-type tail []byte
+// excerpt stores both ends of what is written to it. A compiler prints the decisive error first, and a
+// build tool last.
+type excerpt []byte
 
-func (t *tail) Write(text []byte) (int, error) {
-	const most = 8 << 10
-	all := append(*t, text...)
-	*t = slices.Clone(all[max(0, len(all)-most):])
+func (e *excerpt) Write(text []byte) (int, error) {
+	const end = 8 << 10
+	if *e = append(*e, text...); len(*e) > 3*end {
+		*e = slices.Concat((*e)[:end], []byte("…"), (*e)[len(*e)-end:])
+	}
 	return len(text), nil
 }
 
-func (t *tail) String() string {
-	const most = 40
-	lines := strings.Split(strings.TrimSpace(strings.ToValidUTF8(string(*t), "�")), "\n")
-	return strings.Join(lines[max(0, len(lines)-most):], "\n")
+func (e *excerpt) String() string {
+	const first, last = 15, 40
+	lines := strings.Split(strings.TrimSpace(strings.ToValidUTF8(string(*e), "�")), "\n")
+	if len(lines) > first+last {
+		lines = slices.Replace(lines, first, len(lines)-last, "…")
+	}
+	return strings.Join(lines, "\n")
 }
 
 // insideHome is where a program in a sandbox sees its copy of the submission.

@@ -1,6 +1,7 @@
 package grade_test
 
 import (
+	"strings"
 	"testing"
 
 	"parley/internal/conform"
@@ -20,5 +21,23 @@ func TestRemarkNamesWhatOthersNeed(t *testing.T) {
 	}
 	if got, want := class.Students[0].Grades[0].Remark(), "no sender; check: msg-reaches-others"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Gradescope is all that a student sees.
+func TestGradescopeNamesTheMistake(t *testing.T) {
+	const warned = `{"results": [{"id": "client-connect", "step": 1, "status": "remark", "remarks": ["harmless", "warning: the mistake"]}]}`
+	for _, build := range []string{"true", "echo the mistake; seq 100; false", "echo the mistake; seq 100000; false", "seq 100000; echo the mistake; false"} {
+		opts, _ := options(t)
+		submit(t, opts.Folder+"/alice", "project.toml", runs+"build = '"+build+"'", "report.json", warned)
+		class, err := grade.Run(t.Context(), opts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		err = class.WriteGradescope(&out)
+		if got := out.String(); err != nil || !strings.Contains(got, "the mistake") || strings.Contains(got, "harmless") || len(got) > 4000 {
+			t.Errorf("after %s: %.300s, %v", build, got, err)
+		}
 	}
 }

@@ -30,6 +30,7 @@ type Standing struct {
 	Absent  *conform.AbsentError // the server does not listen
 
 	skipped []conform.Result // of required checks that could not run, by step
+	warning string           // the first one; see [conform.T.Warn]
 }
 
 // Passes reports whether nothing is wrong up to s.Step.
@@ -206,8 +207,9 @@ func (p *Program) basicsFirst(checks []*conform.Check) []*conform.Check {
 	})
 }
 
-// note records whether the latest run of a check was skipped.
+// note records a warning, and whether the latest run of a check was skipped.
 func (s *Standing) note(result *conform.Result) {
+	s.warning = cmp.Or(s.warning, conform.Warning(result.Remarks))
 	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check == result.Check })
 	if result.Status == conform.Skipped && !result.Excused {
 		s.skipped = append(s.skipped, *result)

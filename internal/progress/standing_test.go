@@ -246,3 +246,20 @@ func TestSkippedChecksDoNotPass(t *testing.T) {
 	write(t, filepath.Join(s.Folder, "project.toml"), strings.Replace(string(project), "[client]", "[client]\nkeys = 'keys.toml'", 1))
 	s.check(conform.Client, 5, "✓?·", "some could not run", "client-login", "Step 5:")
 }
+
+// A check that cannot prove a mistake still has to name it.
+func TestWarningIsShown(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Client, 5, `if answer == "loginok":`, `if answer == "loginok\n":`)
+	s.check(conform.Client, 5, "it seems to take “loginok” for a refusal")
+}
+
+// Java prints its error above the trace. The check that fails first is about a second connection.
+func TestCrashAfterConnecting(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "java")
+	s.Text.Brief = true
+	s.solve(conform.Client, 3, "connection.getOutputStream().write(", `Integer.parseInt("x"); connection.getOutputStream().write(`)
+	s.check(conform.Client, 2, "it crashes right after connecting", "For input string", "|  at ChatClient.sendCommand")
+}

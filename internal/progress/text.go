@@ -45,7 +45,7 @@ func (v *Screen) printf(format string, args ...any) {
 	fmt.Fprintf(v.Out, format, args...)
 }
 
-// bar writes one line with all steps of a program.
+// bar writes one line with all steps of a program, and its warning if it has one.
 func (v *Screen) bar(s *Standing) {
 	steps, next := s.Program.Steps(), s.Next()
 	var bar strings.Builder
@@ -68,6 +68,9 @@ func (v *Screen) bar(s *Standing) {
 		bar.WriteString(mark)
 	}
 	v.printf("%-10s  %s%*s  %s\n", s.Program.Part, &bar, conform.ExtraStep-len(steps), "", s.headline())
+	if s.warning != "" {
+		v.printf("%s\n", report.Paragraph(s.warning, v.Text))
+	}
 }
 
 // proven returns the last step up to s.Step that a check can see.
