@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,13 +18,13 @@ import (
 
 // announce prints the addresses of the server, and writes them to the address file.
 // boardPath is where the class board has its page.
-func announce(addrs []server.Addr, boardPath, addrFile string, out io.Writer) error {
+func announce(addrs []server.Addr, proxies server.Proxies, boardPath, addrFile string, out io.Writer) error {
 	if addrFile != "" {
 		if err := writeAddrFile(addrFile, addrs); err != nil {
 			return fmt.Errorf("--addr-file: %w", err)
 		}
 	}
-	text := greeting(addrs)
+	text := greeting(addrs, proxies)
 	if i := indexOf(addrs, "board"); i >= 0 {
 		text += fmt.Sprintf("The class board, whose address only the teacher should know:\n  http://%s%s\n", reachable(addrs[i].Addr), boardPath)
 	}
@@ -47,7 +48,7 @@ func indexOf(addrs []server.Addr, service string) int {
 }
 
 // greeting says where the server listens and how to try it.
-func greeting(addrs []server.Addr) string {
+func greeting(addrs []server.Addr, proxies server.Proxies) string {
 	var b strings.Builder
 	open := false
 	b.WriteString("parley is listening.\n")
@@ -62,6 +63,9 @@ func greeting(addrs []server.Addr) string {
 		b.WriteString("Only this machine can reach it.\n")
 	}
 	host, port, _ := net.SplitHostPort(reachable(addrs[0].Addr))
+	if ip, _ := netip.ParseAddr(host); proxies.TCP.Contains(ip) {
+		return b.String() + "Try it through your proxy: from this machine, the chat needs a PROXY header.\n"
+	}
 	address := ""
 	if reachable(addrs[0].Addr) != fmt.Sprintf("127.0.0.1:%d", proto.DefaultPort) {
 		address = " " + reachable(addrs[0].Addr)
