@@ -152,12 +152,17 @@ func (h *handler) ownOrigin(w http.ResponseWriter, r *http.Request) bool {
 	}
 	// A browser sends a scheme and a host, and nothing else that a URL may have.
 	if u, err := url.Parse(given); err == nil && u.Host != "" && given == u.Scheme+"://"+u.Host {
-		if strings.EqualFold(u.Host, r.Host) || slices.ContainsFunc(h.Origins, func(o Origin) bool { return o.is(u) }) {
+		// If only https:// is configured for it, the same host with http:// is foreign.
+		if h.isConfigured(u) || strings.EqualFold(u.Host, r.Host) && !h.isConfigured(&url.URL{Scheme: "https", Host: u.Host}) {
 			return true
 		}
 	}
 	h.refuse(w, "Origin", given)
 	return false
+}
+
+func (h *handler) isConfigured(u *url.URL) bool {
+	return slices.ContainsFunc(h.Origins, func(o Origin) bool { return o.is(u) })
 }
 
 // refuse answers a request whose Host or Origin is not ours, and says which setting

@@ -213,3 +213,18 @@ func TestMappedAddressAsOrigin(t *testing.T) {
 		}
 	}
 }
+
+// Anybody on the way can forge a page at http://, and its requests have the right Host.
+//
+// Rules: P-91
+func TestConfiguredSchemeHoldsForTheOwnHost(t *testing.T) {
+	url := serve(t, "https://safe.example", "https://both.example", "http://both.example")
+	for origin, refused := range map[string]bool{
+		"http://safe.example": true, "https://safe.example": false, "http://safe.example:8080": false, "http://both.example": false,
+	} {
+		_, host, _ := strings.Cut(origin, "://")
+		if a := ask(t, http.MethodGet, url+"/ws", host, origin); (a.status == http.StatusForbidden) != refused {
+			t.Errorf("%s: status %d", origin, a.status)
+		}
+	}
+}
