@@ -1,7 +1,7 @@
 // Functions for texts: links, times, names and control characters.
 
 // Characters that change the text direction could make a link look like another one.
-const url = /https?:\/\/[^\s<>"'`“”«»。，）\p{Bidi_Control}]+/giu;
+const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}]+/giu;
 
 /** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;
@@ -137,7 +137,7 @@ function trimLink(link) {
     const last = link[end - 1];
     if (last === ")" && round > 0) round--;
     else if (last === "]" && square > 0) square--;
-    else if (!".,;:!?…*".includes(last)) break;
+    else if (!".,;:!?…".includes(last)) break;
   }
   return link.slice(0, end);
 }
