@@ -129,7 +129,7 @@ linters:
         history-keeps-what-was-said:
           list-mode: strict
           files: ["${base-path}/internal/history/**", "!$test"]
-          allow: [$gostd, parley/proto$, modernc.org/sqlite$, golang.org/x/sync/semaphore$]
+          allow: [$gostd, parley/proto$, modernc.org/sqlite$, golang.org/x/sync/semaphore$, golang.org/x/sys/unix$]
           deny:
             - {pkg: parley, desc: "history takes lines and gives lines; who said them to whom is the hub's"}
             - *module

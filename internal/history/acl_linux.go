@@ -2,26 +2,25 @@ package history
 
 import (
 	"errors"
-	"fmt"
 	"os"
-	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // copyACL gives a file the access control list of another. If that has none, the file loses the list
 // that it may have inherited from its folder.
-func copyACL(to *os.File, from string) error {
+func copyACL(to *os.File, from string) (found bool, err error) {
 	const attribute, largest = "system.posix_acl_access", 64 << 10 // see xattr(7)
-	descriptor := fmt.Sprint("/proc/self/fd/", to.Fd())
 	list := make([]byte, largest)
-	n, err := syscall.Getxattr(from, attribute, list)
+	n, err := unix.Getxattr(from, attribute, list)
 	if err == nil {
-		return syscall.Setxattr(descriptor, attribute, list[:n], 0)
+		return true, unix.Fsetxattr(int(to.Fd()), attribute, list[:n], 0)
 	}
-	if errors.Is(err, syscall.ENODATA) {
-		err = syscall.Removexattr(descriptor, attribute)
+	if errors.Is(err, unix.ENODATA) {
+		err = unix.Fremovexattr(int(to.Fd()), attribute)
 	}
-	if errors.Is(err, syscall.ENODATA) || errors.Is(err, errors.ErrUnsupported) {
-		return nil
+	if errors.Is(err, unix.ENODATA) || errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
 	}
-	return err
+	return false, err
 }

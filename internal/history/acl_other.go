@@ -5,4 +5,4 @@ package history
 import "os"
 
 // copyACL knows access control lists only on Linux.
-func copyACL(*os.File, string) error { return nil }
+func copyACL(*os.File, string) (found bool, err error) { return false, nil }

@@ -3,18 +3,24 @@
 package history
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"syscall"
 )
 
 // shareLike gives a file the group, access control list and mode of another, which info describes. Without
-// the first two, that mode would admit other people. So the file stays private if they are refused.
+// the first two, that mode would admit other people.
 func shareLike(f *os.File, other string, info os.FileInfo) error {
-	if f.Chown(-1, int(info.Sys().(*syscall.Stat_t).Gid)) != nil || copyACL(f, other) != nil {
-		return f.Chmod(info.Mode() &^ 0o077)
+	owner, mode := info.Sys().(*syscall.Stat_t), info.Mode()
+	keepsOwner := os.Geteuid() == 0 || os.Geteuid() == int(owner.Uid)
+	keepsGroup := f.Chown(-1, int(owner.Gid)) == nil || mode>>3&7 == mode&7 // or it has the rights of everybody
+	hasList, err := copyACL(f, other)
+	if err != nil || !keepsGroup || hasList && !keepsOwner {
+		return errors.Join(fmt.Errorf("that would change who may use %s: restore as root, or under a new name", other), err)
 	}
-	return f.Chmod(info.Mode())
+	return f.Chmod(mode)
 }
 
 // ownLike gives a file the owner and group of another, if root runs the program. Otherwise a
