@@ -115,6 +115,9 @@ func (p *Peer) lineEnd(mayLack bool) (lines []string) {
 // TwoNewlines explains an empty line.
 const TwoNewlines = "it sends two newlines; the second makes an empty line, which a client takes for an answer"
 
+// EmptyLines returns the habit of a program that sends empty lines between the others.
+func EmptyLines() Habit { return Habit{Says: "empty lines", Drop: isEmpty} }
+
 func isEmpty(line string) bool { return strings.TrimSuffix(line, "\r") == "" }
 
 // endingOf returns the habit of a program that ends all lines like this one. blank says whether it also
@@ -129,7 +132,7 @@ func endingOf(line string, blank bool) (h Habit) {
 	case strings.HasSuffix(line, "\r"):
 		h = EndingIn("\r", "the CR at the end of each line")
 	default:
-		return Habit{Says: "empty lines", Drop: isEmpty}
+		return EmptyLines()
 	}
 	if blank {
 		h.Says, h.Drop = h.Says+", and empty lines", isEmpty

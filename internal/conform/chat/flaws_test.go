@@ -156,10 +156,11 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 		"error-after-privmsg": "privmsg-delivered", "accepts-private-twice": "privmsg-delivered",
 		"no-break-after-login": "login", "no-break-after-privmsg": "privmsg-delivered", "copy-after-msg": "msg-answered",
 		"signed-copy-after-msg": "msg-answered", "blank-after-cmderr": "unknown-command", "blank-after-loginerr": "name-taken",
+		"blank-after-msgerr": "privmsg-needs-login",
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()
-			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "answers-in-order", "ten-in-one-segment"}
+			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "privmsg-whole-name", "answers-in-order", "ten-in-one-segment"}
 			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: only}).Results {
 				if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == check) || failed && r.Cause == "" {
 					t.Errorf("%s %s: %s; cause: %q", r.Check.ID, r.Status, r.Message, r.Cause)

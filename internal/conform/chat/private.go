@@ -216,6 +216,7 @@ func privmsgNeedsLogin(t *conform.ServerT) {
 		}
 		return ""
 	}))
+	noEmptyLine(t, alice, "msgerr unauthorized")
 	hearsNothing(t, bob, deliversRefused)
 }
 

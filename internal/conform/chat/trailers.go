@@ -99,7 +99,7 @@ func noEmptyLine(t *conform.ServerT, p *conform.Peer, refusal string) {
 		return
 	}
 	if next, ok := p.Line(conform.Gap); ok && next == "" { // unless it is overlooked already
-		t.Overlook(conform.Habit{Says: "empty lines", Drop: func(line string) bool { return line == "" }})
+		t.Overlook(conform.EmptyLines())
 		failTrailer(t, p, conform.TwoNewlines, refusal, next)
 	}
 }

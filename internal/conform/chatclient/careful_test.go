@@ -21,6 +21,7 @@ import (
 func runCareful(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
+	var users string
 	keys := bufio.NewScanner(os.Stdin)
 	read := func(question string) string {
 		fmt.Fprint(screen, question)
@@ -102,8 +103,18 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 				if name != "careful-formats" {
 					rest = strings.ReplaceAll(rest, "%", "%%")
 				}
-				fmt.Fprintf(screen, "private: %v, from "+rest, strings.Contains(line, "privmsg"))
+				label := fmt.Sprint("private: ", strings.Contains(line, "privmsg"))
+				if private, ok := strings.CutPrefix(name, "careful-labels-"); ok {
+					label = map[bool]string{true: "Private", false: "Public"}[strings.HasPrefix(line, private)]
+				}
+				fmt.Fprintf(screen, "%s, from "+rest, label)
 			}
+		case "7":
+			if name != "careful-appends" {
+				users = ""
+			}
+			users += ask("users")
+			fmt.Fprint(screen, users)
 		}
 	}
 	return errors.Join(err, keys.Err())
@@ -158,6 +169,10 @@ func TestSlipsAreNamed(t *testing.T) {
 		says        string
 	}{
 		{"careful", "client-inbox-kinds", conform.Failed, "look the same"},
+		{"careful-labels-privmsg", "client-inbox-kinds", conform.Passed, ""},
+		{"careful-labels-msg", "client-inbox-kinds", conform.Remark, "to swap"},
+		{"careful", "client-users", conform.Passed, ""},
+		{"careful-appends", "client-users", conform.Remark, "who has left"},
 		{"careful", "client-inbox-words", conform.Passed, ""},
 		{"careful-formats", "client-inbox-words", conform.Failed, "%!"},
 		{"careful-formats", "client-public", conform.Failed, "%!"},

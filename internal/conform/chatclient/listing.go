@@ -41,9 +41,13 @@ func users(t *conform.ClientT) {
 	p := loggedIn(t)
 	names := []string{t.Name("bob"), "Anonymous17", t.Name("carol")}
 	lists(t, p, names, names)
-	t.Note("The second list has another name.")
-	names = append(names, t.Name("dave"))
+	t.Note("In the second list, one name has gone and two are new.")
+	gone, from := names[0], whenSettled(t)
+	names = append(names[1:], t.Name("dave"), t.Name("erin"))
 	lists(t, p, names, names)
+	if !t.ByHand() && strings.Contains(t.Screen()[from:], gone) { // no proof: it may say who has left
+		t.Warn("it still shows %s, who has left; replace the old list by the new one", conform.Quote(gone))
+	}
 }
 
 // surveyUsers looks whether only the command is wrong.

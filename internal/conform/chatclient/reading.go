@@ -148,6 +148,16 @@ func inboxKinds(t *conform.ClientT) {
 	if !differ(strings.ReplaceAll(t.RawScreen()[fromRaw:], bob, "NAME"), texts) {
 		t.Fail(conform.NotShown, "to show which messages are private", "public and private messages look the same; it showed %s", t.ShownSince(from))
 	}
+	if shown := t.Screen()[from:]; isLabelled(shown, texts[0], "priv", "public") && isLabelled(shown, texts[1], "public", "priv") {
+		t.Warn("it seems to swap the labels: “msg” is a public message, and “privmsg” a private one")
+	}
+}
+
+// isLabelled reports whether only the first of two words stands before a text in its line.
+func isLabelled(screen, text, word, other string) bool {
+	before, _, _ := strings.Cut(screen, text)
+	label := strings.ToLower(before[strings.LastIndexByte(before, '\n')+1:])
+	return strings.Contains(label, word) && !strings.Contains(label, other)
 }
 
 // differ reports whether a screen distinguishes these texts, which are public and private
