@@ -41,8 +41,8 @@ func newHistoryRestore(w world) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE --from BACKUP",
 		Short: "Replace the history by a backup, while the server is stopped",
-		Long: `restore checks a backup, and puts a copy of it in the place of FILE, with the same owner
-and mode. The replaced file becomes FILE` + history.Old + `.`,
+		Long: `restore checks a backup, and puts a copy of it in the place of FILE, with the same mode.
+If root restores, FILE keeps its owner too. The replaced file becomes FILE` + history.Old + `.`,
 		Example: "  parley history restore chat.db --from backup.db",
 		Args:    takes(1, "FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -51,4 +53,34 @@ func TestStartSparesARunningBackup(t *testing.T) {
 	})
 	_, err := history.Backup(meddler{t.Context(), start}, file, backup)
 	must(t, err)
+}
+
+// The owner of a file cannot give its copy to a foreign group. With the same mode, the owner's group
+// could then read the history.
+func TestRestoreRefusesAnotherGroup(t *testing.T) {
+	const variable = "HISTORY_TEST_RESTORE"
+	if file := os.Getenv(variable); file != "" {
+		must(t, errors.Join(syscall.Setgroups(nil), syscall.Setgid(nobody), syscall.Setuid(nobody)))
+		if _, err := history.Restore(t.Context(), file, file+".backup", noon); err == nil || !strings.Contains(err.Error(), "as root") {
+			t.Errorf("got %v", err)
+		}
+		return
+	}
+	if os.Geteuid() != 0 {
+		t.Skip("NOT RUN: only root can create a file of a foreign group")
+	}
+	file := stored(t, "one")
+	folder := filepath.Dir(file)
+	must(t, errors.Join(os.Rename(stored(t, "two", "three"), file+".backup"), os.Chmod(filepath.Dir(folder), 0o755), os.Chmod(file, 0o640)))
+	for _, path := range []string{folder, file, file + ".backup"} {
+		must(t, os.Chown(path, nobody, 0))
+	}
+	restorer := exec.Command(os.Args[0], "-test.run", t.Name())
+	restorer.Env = append(os.Environ(), variable+"="+file)
+	if out, err := restorer.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	if len(exported(t, file)) != 1 {
+		t.Error("the history was replaced")
+	}
 }
