@@ -56,10 +56,13 @@ func greeting(addrs []server.Addr, proxies server.Proxies) string {
 		fmt.Fprintf(&b, "  %-8s %s\n", services[a.Service].title, shown(a.Addr))
 		open = open || !a.Addr.IP.IsLoopback()
 	}
-	if open {
+	switch {
+	case open:
 		b.WriteString("Other machines can reach it. To keep it to this one:\n  parley serve" + loopbackFlags(addrs) + "\n")
 		b.WriteString(warning(addrs))
-	} else {
+	case len(proxies.TCP)+len(proxies.HTTP) > 0:
+		b.WriteString("Other machines can reach it only through your proxy.\n")
+	default:
 		b.WriteString("Only this machine can reach it.\n")
 	}
 	host, port, _ := net.SplitHostPort(reachable(addrs[0].Addr))
