@@ -12,6 +12,13 @@ import (
 // P-11's second to the network.
 const probeTime = time.Second / 2
 
+// A read of the history ends by itself within readTime, and within stallTime after it is
+// cancelled. Otherwise its disk stalls.
+const (
+	readTime  = 5 * time.Second
+	stallTime = 100 * time.Millisecond
+)
+
 // query is one query of the history. It waits for its turn, so that members who ask a
 // lot do not delay others. It can be cancelled.
 type query struct {
@@ -20,6 +27,7 @@ type query struct {
 	stop   context.CancelFunc
 	done   func()    // ends the turn; nil before and after it
 	until  time.Time // when it is refused; zero before the peer's EOF
+	stall  time.Time // when its read is abandoned; zero before the read
 	early  func()    // in a cluster: ends the wait for other nodes; nil after that
 }
 
@@ -54,6 +62,7 @@ func (l *query) turn(verb proto.Verb) {
 // find runs the query.
 func (l *query) find(a session.Ask) {
 	m, done := l.member, l.done
+	l.stall = m.out.Now().Add(readTime + stallTime)
 	m.out.Go(func() {
 		var r session.Reply
 		if a.Kind == session.Page {
@@ -62,8 +71,10 @@ func (l *query) find(a session.Ask) {
 			r.Lines, r.Err = m.room.archive().Search(l.ctx, nil, a.Words, a.Newest, done)
 		}
 		m.out.Post(func() {
-			l.end()
-			m.replied(r)
+			isAwaited := m.query == l
+			if l.end(); isAwaited {
+				m.replied(r)
+			}
 		})
 	})
 }
@@ -81,7 +92,10 @@ func (m *Member) Probe() {
 func (m *Member) Deadline() time.Time {
 	at := m.Session.Deadline()
 	if until, ok := m.query.limit(); ok && (at.IsZero() || until.Before(at)) {
-		return until
+		at = until
+	}
+	if l := m.query; l.isReading() && (at.IsZero() || l.stall.Before(at)) {
+		at = l.stall
 	}
 	return at
 }
@@ -91,7 +105,20 @@ func (m *Member) Timeout(now time.Time) {
 	if until, ok := m.query.limit(); ok && !now.Before(until) {
 		m.query.cancel()
 	}
+	if l := m.query; l.isReading() && !now.Before(l.stall) {
+		l.abandon()
+	}
 	m.Session.Timeout(now)
+}
+
+func (l *query) isReading() bool { return l != nil && !l.stall.IsZero() }
+
+// abandon refuses the query, because nothing can interrupt its read (P-11). The read keeps the turn,
+// so only a few wait in the kernel.
+func (l *query) abandon() {
+	m := l.member
+	m.query = nil
+	m.out.Post(func() { m.replied(session.Reply{Err: context.DeadlineExceeded}) })
 }
 
 // limit returns when to cancel the query, if there is one that keeps its peer a member after EOF.
@@ -104,8 +131,9 @@ func (l *query) limit() (until time.Time, ok bool) {
 
 // end ends the turn.
 func (l *query) end() {
-	l.stop()
-	l.member.query = nil
+	if l.stop(); l.member.query == l {
+		l.member.query = nil
+	}
 	if l.done != nil {
 		l.done()
 		l.done = nil
@@ -116,6 +144,9 @@ func (l *query) end() {
 func (l *query) cancel() {
 	if l == nil {
 		return
+	}
+	if soon := l.member.out.Now().Add(stallTime); soon.Before(l.stall) {
+		l.stall = soon
 	}
 	if l.stop(); l.early != nil {
 		l.early()

@@ -209,3 +209,47 @@ func TestManyQueriesBeforeEOF(t *testing.T) {
 	}
 	t.Error("one other line makes the queries more than five times as slow")
 }
+
+// Nothing can cancel a read from a stalled disk. Its member goes on without it, and the read keeps
+// its turn.
+//
+// Rules: P-11, X-10
+func TestStalledRead(t *testing.T) {
+	for name, c := range map[string]struct {
+		event  func(*room.Member, time.Time)
+		within time.Duration
+	}{
+		"stays": {func(*room.Member, time.Time) {}, 6 * time.Second},
+		"EOF":   {func(m *room.Member, now time.Time) { m.EOF(now); m.Probe() }, time.Second},
+		"reset": {func(m *room.Member, now time.Time) { m.Broken(now); m.EOF(now) }, time.Second},
+	} {
+		now, p, m := time.Unix(0, 0), new(past), new(room.Member)
+		posted, outside := make(chan func(), 10), make(chan func(), 10)
+		out := room.Outside{Now: func() time.Time { return now }, Post: func(f func()) { posted <- f }, Go: func(f func()) { outside <- f }}
+		proceed := func() {
+			for len(posted) > 0 {
+				(<-posted)()
+				m.Proceed(now)
+			}
+		}
+		m.Join(room.NewAlone(out, p), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}, new(session.Stats))
+		m.Receive(now, []byte("history\nmsg bye\n"))
+		(<-outside)() // the wait for the turn
+		proceed()
+		c.event(m, now)
+		for end := now.Add(c.within); now.Before(end); now = now.Add(10 * time.Millisecond) {
+			if at := m.Deadline(); !at.IsZero() && !now.Before(at) {
+				m.Timeout(now)
+				proceed()
+			}
+		}
+		answers := output(m)
+		if m.State() == session.Asking || p.turns != 1 || name != "reset" && answers != proto.CmdUnsupported+"msgok 0\n" {
+			t.Errorf("%s: %v with %d turns, after %q", name, m.State(), p.turns, answers)
+		}
+		(<-outside)() // the disk is back
+		if proceed(); p.turns != 0 || output(m) != answers {
+			t.Errorf("%s: in the end %d turns, and %q", name, p.turns, output(m))
+		}
+	}
+}

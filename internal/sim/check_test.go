@@ -127,6 +127,8 @@ func (p *peer) answer(a asked, line string) {
 		p.loggedIn(a, line)
 	case a.verb == proto.Users:
 		is("P-55", w.hadUsers(p, line, a.step))
+	case (a.verb == proto.History || a.verb == proto.Search) && line+"\n" == proto.CmdUnsupported:
+		is("X-10", a.step <= w.stalled)
 	case a.verb == proto.Inbox, a.verb == proto.History, a.verb == proto.Search:
 		is("P-53", word == a.verb.String())
 		count, _, _ := strings.Cut(rest, " ")

@@ -34,6 +34,7 @@ type world struct {
 	tape
 	now     time.Time
 	step    int
+	stalled int  // the latest step in which time passed while work waited
 	large   bool // texts are so long that outboxes fill up
 	memory  int  // the limit of all together; 0: none
 	short   bool // inboxes have lost messages
@@ -235,6 +236,9 @@ func (w *world) mail() {
 func (w *world) pass(d time.Duration) {
 	w.now = w.now.Add(d)
 	w.tell("%v pass", d)
+	if len(w.outside)+len(w.posted) > 0 {
+		w.stalled = w.step
+	}
 	for _, p := range slices.Clone(w.peers) {
 		if at := p.Deadline(); !at.IsZero() && !at.After(w.now) {
 			slow, before := p.waits(), p.Reason()
