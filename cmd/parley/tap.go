@@ -88,7 +88,7 @@ func (f *tapFlags) run(ctx context.Context, w world) error {
 		defer file.Close()
 		return f.explain(w, func(watch watchFunc) error { return readCapture(ctx, file, watch) })
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
+	listener, err := wire.Listen(ctx, f.listen, server.Defaults().PeerTimeout)
 	if err != nil {
 		return fmt.Errorf("%w; choose another address with --listen", err)
 	}
