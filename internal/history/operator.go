@@ -172,8 +172,8 @@ func (f *file) awaitEmptyLog(ctx context.Context) error {
 			return err
 		}
 		if time.Now().After(until) {
-			return errors.New("the messages are erased, but their bytes are still on the disk: " +
-				"somebody reads all the time, or has read for long; try again later")
+			return errors.New("the messages are erased, but their bytes are still on the disk. " +
+				"Somebody reads all the time, or has read for long; try again later, or while the server is stopped")
 		}
 	}
 	return ctx.Err()
