@@ -73,6 +73,7 @@ func (f *chatFlags) run(ctx context.Context, w world, name, address string) (err
 		defer file.Close()
 		opts.Log = file
 	}
+	warnOfSSH(w)
 	keyboard, display := asTerminal(w.in), asTerminal(w.out)
 	capable := keyboard != nil && display != nil && w.terminal(w.out) != nil
 	if capable && !f.plain && cmp.Or(w.getenv("ACCESSIBLE"), "0") == "0" {

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf16"
 
 	"github.com/spf13/cobra"
@@ -13,6 +15,7 @@ import (
 	"parley/client"
 	"parley/internal/chat"
 	"parley/internal/chat/uplink"
+	"parley/internal/terminal"
 	"parley/proto"
 )
 
@@ -43,9 +46,21 @@ reconnects and prints the public messages that it has missed. Notes go to standa
 }
 
 func printMessages(w world, u *uplink.Uplink, format func(client.Message) string) error {
-	state := uplink.Connecting
-	for event := range u.Events() {
+	out, isFile := w.out.(*os.File)
+	state, look := uplink.Connecting, time.Tick(time.Second/2)
+	for {
+		var event any
+		select {
+		case event = <-u.Events():
+		case <-look: // in a quiet chat no write fails, and we would keep the name for nobody
+			if isFile && terminal.HasHungUp(out) {
+				return exitError{code: exitFailed}
+			}
+			continue
+		}
 		switch e := event.(type) {
+		case nil: // the uplink has ended
+			return nil
 		case client.Message:
 			if _, err := fmt.Fprintln(w.out, format(e)); err != nil {
 				return err
@@ -65,7 +80,6 @@ func printMessages(w world, u *uplink.Uplink, format func(client.Message) string
 			state = e.State
 		}
 	}
-	return nil
 }
 
 // messageJSON returns a message as a JSON object.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"time"
@@ -17,6 +18,13 @@ func asTerminal(stream any) *os.File {
 		return file
 	}
 	return nil
+}
+
+// warnOfSSH warns a user whose terminal ssh hides behind a pipe. We cannot tell that user from a script.
+func warnOfSSH(w world) {
+	if asTerminal(w.in) == nil && w.getenv("SSH_CONNECTION") != "" && w.getenv("SSH_TTY") == "" {
+		fmt.Fprintln(w.err, "Without a terminal, each pasted line counts as typed. To type here, connect with ssh -t.")
+	}
 }
 
 // columns returns the width of a terminal, or 0 if the system does not say.

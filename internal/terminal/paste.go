@@ -6,6 +6,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
@@ -26,7 +27,8 @@ var (
 type PasteFilter struct {
 	*os.File
 	pasting bool
-	held    string // waits for its rest, however long that stalls
+	held    string    // waits for its rest, however long that stalls
+	last    time.Time // of the latest read
 }
 
 // Read reads the file once, so the caller can poll it. It may return no bytes. b must be
@@ -37,7 +39,12 @@ func (f *PasteFilter) Read(b []byte) (int, error) {
 	if errors.Is(err, io.EOF) { // bubbletea would continue without input
 		err = errors.New("the terminal is closed")
 	}
-	return copy(b, f.filter(string(b[:held+n]))), err
+	in := string(b[:held+n])
+	if f.pasting && in[held:] == ctrlC && time.Since(f.last) >= PasteStall {
+		in = ansi.BracketedPasteEnd + ctrlC // the way out if the end never comes
+	}
+	f.last = time.Now()
+	return copy(b, f.filter(in)), err
 }
 
 func (f *PasteFilter) filter(in string) string {

@@ -4,12 +4,16 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/terminal"
 )
 
-// The input stalls at each |.
-func TestPasteFilter(t *testing.T) {
+func TestPasteFilter(t *testing.T) { synctest.Test(t, testPasteFilter) }
+
+// A read ends at each |. A comma after it is a pause.
+func testPasteFilter(t *testing.T) {
 	marks := strings.NewReplacer("<", "\x1b[200~", ">", "\x1b[201~")
 	for typed, want := range map[string]string{
 		"\x1b|\x1b[|\x1b[A<a\r\tb>\x1b": "\x1b|\x1b[|\x1b[A<a\r\tb>\x1b",
@@ -19,6 +23,8 @@ func TestPasteFilter(t *testing.T) {
 		"<\xf0|\x9f|\x98|\x80>":         "<|||😀>",
 		"\x1b[20|0~a\x1b|[201|~\r":      "|<a||>\r",
 		"<\x1b[3|1mred\x1b]0;><\x9f>":   "<|red]0;><?>",
+		"<a\xc3|,\x03|\x03":             "<a|>\x03|\x03",
+		"<a|\x03|,\x03b>":               "<a|\x03|\x03b>",
 	} {
 		in, keyboard, err := os.Pipe()
 		if err != nil {
@@ -27,6 +33,10 @@ func TestPasteFilter(t *testing.T) {
 		filter, b := terminal.PasteFilter{File: in}, make([]byte, 100)
 		var reads []string
 		for part := range strings.SplitSeq(marks.Replace(typed), "|") {
+			part, isLate := strings.CutPrefix(part, ",")
+			if isLate {
+				<-time.After(time.Second)
+			}
 			keyboard.WriteString(part)
 			n, _ := filter.Read(b)
 			reads = append(reads, string(b[:n]))

@@ -15,3 +15,6 @@ func InBackground(*os.File) bool { return false }
 
 // HasInput reports false, because only Unix is asked.
 func HasInput(*os.File) bool { return false }
+
+// HasHungUp reports false, like HasInput.
+func HasHungUp(*os.File) bool { return false }

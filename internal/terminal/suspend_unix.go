@@ -40,8 +40,13 @@ func InBackground(f *os.File) bool {
 }
 
 // HasInput reports whether input is known to wait in a terminal.
-func HasInput(keyboard *os.File) bool {
-	asked := []unix.PollFd{{Fd: int32(keyboard.Fd()), Events: unix.POLLIN}}
+func HasInput(keyboard *os.File) bool { return poll(keyboard, unix.POLLIN)&unix.POLLIN != 0 }
+
+// HasHungUp reports whether the reader of a terminal, pipe or socket is known to have gone.
+func HasHungUp(out *os.File) bool { return poll(out, unix.POLLOUT)&(unix.POLLERR|unix.POLLHUP) != 0 }
+
+func poll(f *os.File, events int16) (happened int16) {
+	asked := []unix.PollFd{{Fd: int32(f.Fd()), Events: events}}
 	_, _ = unix.Poll(asked, 0) // a failure sets no event
-	return asked[0].Revents&unix.POLLIN != 0
+	return asked[0].Revents
 }

@@ -80,7 +80,7 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 		})
 	case name == "enter":
 		key = lineBreak
-	case name == "tab" && pasting:
+	case name == "tab" && (pasting || fast && now.Sub(u.ended) < terminal.PasteStall):
 		key = tea.KeyPressMsg{Code: tea.KeyTab, Text: "\t"} // it completes nothing
 	}
 	return tea.Batch(u.release(lineBreak), u.pass(key))

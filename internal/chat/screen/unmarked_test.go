@@ -34,6 +34,7 @@ func TestUnmarked(t *testing.T) {
 		"/msg c\rxHd<<":           {"/msg c\rdx", false},
 		"/msg c\rx,,,,,,Wd":       {"/msg c\rd", false},
 		"a\rb,,,,,,Hc":            {"ca\rb", false},
+		"a\nb\tc\n,":              {"a\rb\tc\r", false},
 		"a\r<b":                   {"b", true},
 		"/quit\r\rb\t/quit\r,":    {"/quit\r\rb\t/quit\r", false},
 		"a\rb,,,,\r/quit\r,":      {"a\rb\r/quit\r", false},
