@@ -28,7 +28,7 @@ type PasteFilter struct {
 	*os.File
 	pasting bool
 	held    string    // waits for its rest, however long that stalls
-	last    time.Time // of the latest read
+	last    time.Time // of the latest input other than Ctrl+C
 }
 
 // Read reads the file once, so the caller can poll it. It may return no bytes. b must be
@@ -40,10 +40,12 @@ func (f *PasteFilter) Read(b []byte) (int, error) {
 		err = errors.New("the terminal is closed")
 	}
 	in := string(b[:held+n])
-	if f.pasting && in[held:] == ctrlC && time.Since(f.last) >= PasteStall {
-		in = ansi.BracketedPasteEnd + ctrlC // the way out if the end never comes
+	if in[held:] != ctrlC {
+		f.last = time.Now()
+	} else if f.pasting && time.Since(f.last) >= PasteStall {
+		// The way out if the end never comes. The key itself would erase the recipient of a late rest.
+		in = ansi.BracketedPasteEnd
 	}
-	f.last = time.Now()
 	return copy(b, f.filter(in)), err
 }
 

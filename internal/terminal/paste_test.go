@@ -12,7 +12,7 @@ import (
 
 func TestPasteFilter(t *testing.T) { synctest.Test(t, testPasteFilter) }
 
-// A read ends at each |. A comma after it is a pause.
+// A read ends at each |. A comma after it is half of a stall.
 func testPasteFilter(t *testing.T) {
 	marks := strings.NewReplacer("<", "\x1b[200~", ">", "\x1b[201~")
 	for typed, want := range map[string]string{
@@ -23,8 +23,9 @@ func testPasteFilter(t *testing.T) {
 		"<\xf0|\x9f|\x98|\x80>":         "<|||😀>",
 		"\x1b[20|0~a\x1b|[201|~\r":      "|<a||>\r",
 		"<\x1b[3|1mred\x1b]0;><\x9f>":   "<|red]0;><?>",
-		"<a\xc3|,\x03|\x03":             "<a|>\x03|\x03",
-		"<a|\x03|,\x03b>":               "<a|\x03|\x03b>",
+		"<a\xc3|,,\x03|\x03":            "<a|>|\x03",
+		"<a|,\x03|,\x03":                "<a|\x03|>",
+		"<a|\x03|,,\x03b>":              "<a|\x03|\x03b>",
 	} {
 		in, keyboard, err := os.Pipe()
 		if err != nil {
@@ -33,11 +34,8 @@ func testPasteFilter(t *testing.T) {
 		filter, b := terminal.PasteFilter{File: in}, make([]byte, 100)
 		var reads []string
 		for part := range strings.SplitSeq(marks.Replace(typed), "|") {
-			part, isLate := strings.CutPrefix(part, ",")
-			if isLate {
-				<-time.After(time.Second)
-			}
-			keyboard.WriteString(part)
+			<-time.After(time.Duration(strings.Count(part, ",")) * terminal.PasteStall / 2)
+			keyboard.WriteString(strings.TrimLeft(part, ","))
 			n, _ := filter.Read(b)
 			reads = append(reads, string(b[:n]))
 		}
