@@ -105,7 +105,7 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 				}
 				label := fmt.Sprint("private: ", strings.Contains(line, "privmsg"))
 				if private, ok := strings.CutPrefix(name, "careful-labels-"); ok {
-					label = map[bool]string{true: "Private", false: "Public"}[strings.HasPrefix(line, private)]
+					label = map[bool]string{true: "Private", false: "Message"}[strings.HasPrefix(line, private)]
 				}
 				fmt.Fprintf(screen, "%s, from "+rest, label)
 			}

@@ -46,7 +46,7 @@ func users(t *conform.ClientT) {
 	names = append(names[1:], t.Name("dave"), t.Name("erin"))
 	lists(t, p, names, names)
 	if !t.ByHand() && strings.Contains(t.Screen()[from:], gone) { // no proof: it may say who has left
-		t.Warn("it still shows %s, who has left; replace the old list by the new one", conform.Quote(gone))
+		t.Warn("it seems to keep its old list: it still shows %s, who has left", conform.Quote(gone))
 	}
 }
 

@@ -148,16 +148,16 @@ func inboxKinds(t *conform.ClientT) {
 	if !differ(strings.ReplaceAll(t.RawScreen()[fromRaw:], bob, "NAME"), texts) {
 		t.Fail(conform.NotShown, "to show which messages are private", "public and private messages look the same; it showed %s", t.ShownSince(from))
 	}
-	if shown := t.Screen()[from:]; isLabelled(shown, texts[0], "priv", "public") && isLabelled(shown, texts[1], "public", "priv") {
+	if shown := t.Screen()[from:]; looksPrivate(shown, texts[0]) && looksPrivate(shown, texts[2]) && !looksPrivate(shown, texts[1]) {
 		t.Warn("it seems to swap the labels: “msg” is a public message, and “privmsg” a private one")
 	}
 }
 
-// isLabelled reports whether only the first of two words stands before a text in its line.
-func isLabelled(screen, text, word, other string) bool {
+// looksPrivate reports whether the words before a text in its line call it private.
+func looksPrivate(screen, text string) bool {
 	before, _, _ := strings.Cut(screen, text)
 	label := strings.ToLower(before[strings.LastIndexByte(before, '\n')+1:])
-	return strings.Contains(label, word) && !strings.Contains(label, other)
+	return strings.Contains(label, "priv") && !strings.Contains(label, "public")
 }
 
 // differ reports whether a screen distinguishes these texts, which are public and private
