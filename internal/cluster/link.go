@@ -156,6 +156,9 @@ func (l *link) attend() error {
 	if err := l.settleNames(); err != nil {
 		return err
 	}
+	if r.opts.Replicas > 1 {
+		l.running.Go(l.forgetStray)
+	}
 	if err := errors.Join(l.nats.Serve(r.self.address(), l.receive), l.nats.Serve(r.self.status(), l.tell)); err != nil {
 		l.fail(err)
 		return err

@@ -72,6 +72,13 @@ func (p *presence) bury(id identity, lease uint64) {
 	}
 }
 
+// forget frees a name, unless there is a newer entry about it.
+func (p *presence) forget(h *holding) {
+	if p.names[h.name] == h {
+		p.name(Entry{Key: h.name, Deleted: true})
+	}
+}
+
 func (p *presence) name(e Entry) (had, has *holding) {
 	p.users = nil
 	if had = p.names[e.Key]; had != nil {

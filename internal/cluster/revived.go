@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"parley/proto"
@@ -56,5 +58,27 @@ func (l *link) releaseRevived() {
 	}
 	for _, e := range revived {
 		l.release(e.Key, e.Sequence) // fails if it was only deleted a moment ago
+	}
+}
+
+// forgetStray forgets the names that this node has learned from a replica, although the leader of
+// NATS has no entry about them. It must not delete them: in NATS 2.11, only that replica would refuse
+// the deletion, and then number all entries differently. The loop does not call it.
+func (l *link) forgetStray() {
+	var known []*holding
+	l.room.opts.Do(func() { known = slices.Collect(maps.Values(l.presence.names)) })
+	slices.SortFunc(known, byPlace) // revived names are old
+
+	if l.settleNames() != nil { // a replica may have a new name before the leader
+		return
+	}
+	for _, h := range known {
+		newest, err := l.newest(Names, h.name)
+		if err != nil {
+			return
+		}
+		if newest.Sequence == 0 {
+			l.room.opts.Do(func() { l.presence.forget(h) })
+		}
 	}
 }

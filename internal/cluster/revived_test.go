@@ -87,6 +87,27 @@ func TestRevivedName(t *testing.T) {
 	eventually(t, "the ghost is gone", func() bool { return usersOf(two) == "users amy\n" })
 }
 
+// Only the replica that a new node follows may have a revived name.
+//
+// Rules: P-11, P-55
+func TestNameRevivedOnOneReplica(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	two := open(t, nats, cluster.Options{Node: "two"})
+	if err := join(t, two).login("amy"); err != nil {
+		t.Fatal(err)
+	}
+	two.Write(cluster.Entry{Key: "disguise"})
+	opts := editing(nats.ClientURL(), func(e *cluster.Entry) bool {
+		if e.Key == "disguise" {
+			e.Key, e.Value = "ghost", cluster.HolderOf(two.Self(), 7, 0).Encode()
+		}
+		return true
+	})
+	opts.Replicas = 3 // its Dial still asks for one
+	one := open(t, nats, opts)
+	eventually(t, "the ghost is gone", func() bool { return usersOf(one) == "users amy\n" })
+}
+
 // returning is NATS in which the node there comes back just before its first name is deleted.
 type returning struct{ cluster.NATS }
 
