@@ -8,10 +8,12 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"time"
 
 	"parley/internal/pcapng"
+	"parley/internal/wire"
 	"parley/proto"
 )
 
@@ -103,7 +105,9 @@ func pass(w *watcher, from proto.Side, source, target net.Conn) {
 		n, err := source.Read(buf)
 		if n > 0 {
 			w.send(from, buf[:n])
-			if _, failed := target.Write(buf[:n]); failed != nil {
+			if failed := forward(buf[:n], source, target); errors.Is(failed, errSourceReset) {
+				err = failed
+			} else if failed != nil {
 				reset(source)
 				return
 			}
@@ -120,6 +124,28 @@ func pass(w *watcher, from proto.Side, source, target net.Conn) {
 			}
 			reset(target)
 			return
+		}
+	}
+}
+
+// probeEvery is how often a blocked write looks at the connection that its bytes came from.
+const probeEvery = time.Second
+
+var errSourceReset = errors.New("the sender has reset its connection")
+
+// forward writes b to target. Nobody reads from source meanwhile, so forward looks for a reset
+// there. That is how a server ends a client that does not read (P-71).
+func forward(b []byte, source, target net.Conn) error {
+	for {
+		if _, ok := target.(*net.TCPConn); ok { // TLS cannot go on after a timeout
+			_ = target.SetWriteDeadline(time.Now().Add(probeEvery))
+		}
+		n, err := target.Write(b)
+		if b = b[n:]; !errors.Is(err, os.ErrDeadlineExceeded) {
+			return err
+		}
+		if wire.IsBroken(source) {
+			return errSourceReset
 		}
 	}
 }

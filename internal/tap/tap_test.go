@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -139,6 +140,30 @@ func TestPassesResets(t *testing.T) {
 	}
 	seen.wait(t, "client \"x\"\nclient ends true\n")
 }
+
+// A server resets a client that does not read (P-71). The tap is then blocked in a write.
+func TestPassesResetsToSilentReaders(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows a reset behind unread input")
+	}
+	seen := &notes{wake: make(chan struct{}, 1)}
+	client, server := connect(t, endings{seen})
+	for block, err := make([]byte, 64<<10), error(nil); err == nil; _, err = server.Write(block) {
+		_ = server.SetWriteDeadline(time.Now().Add(200 * time.Millisecond)) // until all buffers are full
+	}
+	_ = server.SetLinger(0)
+	_ = server.Close()
+	seen.wait(t, "server ends true\n")
+	if _, err := io.Copy(io.Discard, client); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("after a reset: %v", err)
+	}
+}
+
+// endings notes only how a connection ends.
+type endings struct{ *notes }
+
+func (endings) Send(time.Time, proto.Side, []byte) {}
+func (endings) Lose(time.Time, proto.Side, int)    {}
 
 // A read times out if the kernel's probes find that the peer has vanished.
 func TestPassesTimeouts(t *testing.T) {

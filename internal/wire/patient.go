@@ -116,7 +116,7 @@ func (p *Patient) Write(b []byte) (written int, err error) {
 func (p *Patient) hasTaken() (taken bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.control(func(fd uintptr) { taken = p.receipts.Arrived(fd) })
+	control(p.Conn, func(fd uintptr) { taken = p.receipts.Arrived(fd) })
 	return taken
 }
 
@@ -125,7 +125,7 @@ func (p *Patient) adjust(change func() bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if change() {
-		p.control(p.pieces.Limit)
+		control(p.Conn, p.pieces.Limit)
 	}
 }
 
@@ -175,7 +175,7 @@ func (p *Patient) SetDeadline(t time.Time) error {
 // Close calls BeforeClose, ends a wait for a turn, and closes the connection.
 func (p *Patient) Close() error {
 	if p.BeforeClose != nil {
-		p.closing.Do(func() { p.control(p.BeforeClose) })
+		p.closing.Do(func() { control(p.Conn, p.BeforeClose) })
 	}
 	if p.Share != nil {
 		defer p.Share.Leave() // afterwards, or an HTTP server could answer the failed read with 400
@@ -185,19 +185,29 @@ func (p *Patient) Close() error {
 
 // HungUp reports whether the peer has ended its stream. Only Linux tells that without a read.
 func (p *Patient) HungUp() (ended bool) {
-	p.control(func(fd uintptr) { ended = hungUp(fd) })
+	control(p.Conn, func(fd uintptr) { ended = hungUp(fd) })
 	return ended
+}
+
+// IsBroken reports whether a connection was reset or has timed out, perhaps behind unread input.
+// Only Linux tells that without a read.
+func IsBroken(c net.Conn) (broken bool) {
+	if secure, ok := c.(interface{ NetConn() net.Conn }); ok {
+		c = secure.NetConn()
+	}
+	control(c, func(fd uintptr) { broken = isBroken(fd) })
+	return broken
 }
 
 // HasTail reports whether a close would leave a [Tail] now.
 func (p *Patient) HasTail() (has bool) {
-	p.control(func(fd uintptr) { has = notSent(int(fd)) > 0 })
+	control(p.Conn, func(fd uintptr) { has = notSent(int(fd)) > 0 })
 	return has
 }
 
 // control calls f with the socket, if there is one and it is open.
-func (p *Patient) control(f func(fd uintptr)) {
-	if socket, ok := p.Conn.(syscall.Conn); ok {
+func control(c net.Conn, f func(fd uintptr)) {
+	if socket, ok := c.(syscall.Conn); ok {
 		if raw, err := socket.SyscallConn(); err == nil {
 			_ = raw.Control(f)
 		}

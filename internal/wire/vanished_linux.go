@@ -31,3 +31,10 @@ func hungUp(fd uintptr) bool {
 	ready, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
 	return ready > 0
 }
+
+// isBroken reports whether a socket has an error, and leaves that for the next read or write.
+func isBroken(fd uintptr) bool {
+	polled := []unix.PollFd{{Fd: int32(fd)}}
+	_, _ = unix.Poll(polled, 0)
+	return polled[0].Revents&unix.POLLERR != 0
+}
