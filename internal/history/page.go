@@ -35,6 +35,11 @@ func (h *History) look(ctx context.Context, do func(context.Context) ([]byte, er
 	}
 	limited, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
+	defer time.AfterFunc(2*lookTime, func() { // nothing cancels a read in the kernel
+		if h.mayComplain() {
+			h.log.Error("a read of the history does not end, and a stop would wait for it: check the disk")
+		}
+	}).Stop()
 	block, err := do(limited)
 	expected := errors.Is(err, errCostly) || errors.Is(err, ErrUnreachable)
 	if err != nil && ctx.Err() == nil && !expected && h.mayComplain() {

@@ -385,6 +385,20 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 	})
 }
 
+// Nothing ends a read from a stalled disk, so the log must not wait for its error.
+func TestStallIsLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		stall := func() error { <-time.After(time.Hour); return nil }
+		h := history.New(&brittle{stall}, 10, 0, slog.New(slog.NewTextHandler(&log, nil)))
+		_, _ = h.Page(t.Context(), nil, proto.Page{N: 1}, h.Newest())
+		synctest.Wait()
+		if got := log.String(); !strings.Contains(got, "does not end") {
+			t.Errorf("the log has %q", got)
+		}
+	})
+}
+
 // TestSearchForALongLine searches for all words of a long message. Only the first ones count, so
 // that a few clients with such searches do not keep others from theirs.
 //
