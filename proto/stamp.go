@@ -24,6 +24,9 @@ const (
 	MaxBlock = 1 << 20
 )
 
+// QuerySeconds is how long a server may read its history for one answer.
+const QuerySeconds = 5
+
 // TimeLayout is the layout of [Stamp.Time] for package time.
 const TimeLayout = "2006-01-02T15:04:05.000Z"
 

@@ -12,7 +12,7 @@ import (
 
 // lookTime limits one query of the history. Messages of others wait behind its answer
 // . SQLite's log of changes only grows while somebody reads the file.
-const lookTime = 5 * time.Second
+const lookTime = proto.QuerySeconds * time.Second
 
 // quickTime is how long one search may keep the next one waiting.
 const quickTime = 200 * time.Millisecond

@@ -12,12 +12,9 @@ import (
 // P-11's second to the network.
 const probeTime = time.Second / 2
 
-// A read of the history ends by itself within readTime, and within stallTime after it is
+// A read of the history ends by itself within [proto.QuerySeconds], and within stallTime after it is
 // cancelled. Otherwise its disk stalls.
-const (
-	readTime  = 5 * time.Second
-	stallTime = 100 * time.Millisecond
-)
+const stallTime = 100 * time.Millisecond
 
 // query is one query of the history. It waits for its turn, so that members who ask a
 // lot do not delay others. It can be cancelled.
@@ -62,7 +59,7 @@ func (l *query) turn(verb proto.Verb) {
 // find runs the query.
 func (l *query) find(a session.Ask) {
 	m, done := l.member, l.done
-	l.stall = m.out.Now().Add(readTime + stallTime)
+	l.stall = m.out.Now().Add(proto.QuerySeconds*time.Second + stallTime)
 	m.out.Go(func() {
 		var r session.Reply
 		if a.Kind == session.Page {
