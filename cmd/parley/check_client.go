@@ -53,9 +53,7 @@ to type into it.`, standard),
 	}
 	cmd.SetFlagErrorFunc(f.refuse(w, kind))
 	f.register(cmd.Flags(), 0)
-	if kind == conform.Client {
-		cmd.Flags().StringVar(&f.keys, "keys", "", "TOML `file` with the keys of its menu; see parley check keys")
-	}
+	cmd.Flags().StringVar(&f.keys, "keys", "", "TOML `file` with the keys of its menu; see parley check keys")
 	return cmd
 }
 

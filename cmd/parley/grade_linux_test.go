@@ -206,6 +206,26 @@ func TestClientsReachAnyLocalAddress(t *testing.T) {
 	}
 }
 
+// Many programs take their address from gethostbyname(gethostname()), and the sandbox has only loopback.
+func TestSandboxIsLocalhost(t *testing.T) {
+	class := t.TempDir()
+	submission(t, class+"/alice", "sum-client", `test "$(uname -n)" = localhost && exit 42`)
+	if got := gradesOf(t, class)["alice"]; !strings.Contains(got["remarks"], "exit status 42") {
+		t.Error(got)
+	}
+}
+
+// parley course check accepts a file of keys in every section.
+func TestKeysInEverySection(t *testing.T) {
+	for _, part := range []string{"sum-client", "sum-server"} {
+		class := t.TempDir()
+		submission(t, class+"/alice", part, "true; exit 42'''\nkeys = '''keys.toml", "keys.toml", `connect = ["1"]`)
+		if got := gradesOf(t, class)["alice"]; !strings.Contains(got["remarks"], "exit status 42") {
+			t.Error(part, got)
+		}
+	}
+}
+
 // A build may put its program into /tmp, and Java takes the home folder from the list of users.
 func TestUsualPlacesInTheSandbox(t *testing.T) {
 	class := t.TempDir()

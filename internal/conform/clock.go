@@ -101,11 +101,14 @@ func every(interval time.Duration, do func()) (stop func()) {
 	return func() { close(over); <-ended }
 }
 
+// OutOfTime begins the reason why a run that has reached [Options.Limit] has no verdict.
+const OutOfTime = "the checks did not finish within"
+
 // limitError is the cause of a context whose run took too long.
 type limitError struct{ limit time.Duration }
 
 func (e limitError) Error() string {
-	return fmt.Sprintf("the checks did not finish within %v; raise --limit to give them more time, or look for a sleep or a loop that ignores EOF", e.limit)
+	return fmt.Sprintf(OutOfTime+" %v; raise --limit to give them more time, or look for a sleep or a loop that ignores EOF", e.limit)
 }
 
 // limited returns a context that ends after limit on this clock; 0 is no limit. The context

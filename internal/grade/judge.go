@@ -45,7 +45,7 @@ type Outcome struct {
 	Problem   string   `json:"problem,omitempty"`   // why there is no grade
 	Incidents []string `json:"incidents,omitempty"` // what may have cost points, such as a limit
 	Printed   string   `json:"printed,omitempty"`   // a part of the output of a build or a program that failed
-	Late      bool     `json:"late,omitempty"`      // a client has not started in time, even after a rehearsal
+	Late      bool     `json:"late,omitempty"`      // a client has not started in time after a rehearsal, or not finished
 }
 
 // Checker runs parley with these arguments, which begin with "check". It passes the command
@@ -108,6 +108,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 		o = j.check(ctx, box, check)
 		o.Late = j.startsLate()
 	}
+	o.Late = o.Late || !isServer(j.Part) && strings.Contains(o.Problem, conform.OutOfTime) // each check starts it
 	why := j.whyNoAnswers()
 	if o.Problem != "" || why == "" {
 		return o
@@ -191,7 +192,7 @@ func (j *Job) arguments(box *box) ([]string, error) {
 	if j.Step != 0 {
 		args = append(args, "--step", strconv.Itoa(j.Step))
 	}
-	if j.Program.Keys != "" {
+	if j.Program.Keys != "" && !isServer(j.Part) {
 		keys := filepath.Join(j.Work, keysFile)
 		if err := box.copyOut(j.Program.Keys, keys); err != nil {
 			return nil, fmt.Errorf("project.toml: keys: %w", err)

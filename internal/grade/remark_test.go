@@ -41,3 +41,20 @@ func TestGradescopeNamesTheMistake(t *testing.T) {
 		}
 	}
 }
+
+// dotnet run starts in time, but takes seconds in each check. Gradescope must show the whole advice.
+func TestClientRunsOutOfTime(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", "!"+conform.OutOfTime+" 5m0s")
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !class.Students[0].Grades[0].Late {
+		t.Error("it is not late, so it would not be judged alone")
+	}
+	var out strings.Builder
+	if err := class.WriteGradescope(&out); err != nil || !strings.Contains(out.String(), "it may start too slowly") {
+		t.Errorf("%s, %v", &out, err)
+	}
+}

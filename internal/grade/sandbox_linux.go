@@ -104,6 +104,8 @@ func (b *box) seal(disk string, size uint64) error {
 			return unix.Mount("none", disk, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, fmt.Sprintf("mode=755,size=%d,nr_inodes=%d", size, inodes))
 		}},
 		{"bring up the loopback network", bringUpLoopback},
+		// Programs look up the machine's name, whose real address they cannot reach here.
+		{"name the machine", func() error { return unix.Sethostname([]byte("localhost")) }},
 		// In a user namespace, a program could mount file systems of any size.
 		{"forbid user namespaces", func() error { return os.WriteFile("/proc/sys/user/max_user_namespaces", []byte("0"), 0) }},
 		{"offer processes to the kernel if memory is short", func() error { return os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0) }},

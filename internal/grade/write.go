@@ -41,15 +41,17 @@ func (g *Grade) Cells(part *Part) []string {
 }
 
 // Remarks returns what a teacher must know about a student's grades.
-func (s *Student) Remarks() (all []string) {
+func (s *Student) Remarks() []string { return s.remarks(short) }
+
+func (s *Student) remarks(show func(string) string) (all []string) {
 	for i := range s.Grades {
 		g := &s.Grades[i]
 		switch {
 		case g.IsMissing() || g.Remark() == "":
 		case g.Missing: // the reason is the same for all parts
-			all = append(all, short(g.Remark()))
+			all = append(all, show(g.Remark()))
 		default:
-			all = append(all, fmt.Sprintf("%s: %s", g.Part, short(g.Remark())))
+			all = append(all, fmt.Sprintf("%s: %s", g.Part, show(g.Remark())))
 		}
 	}
 	return slices.Compact(all)
@@ -195,7 +197,7 @@ func (c *Class) WriteGradescope(w io.Writer) error {
 		return errors.New("--gradescope is for one submission; name it with --only")
 	}
 	s := &c.Students[0]
-	results := gradescope{Score: s.Points, Output: strings.Join(s.Remarks(), "; ")}
+	results := gradescope{Score: s.Points, Output: strings.Join(s.remarks(proto.Visible), "; ")}
 	if s.Points == nil {
 		for _, g := range s.Grades { // the reports that have these lines end with the container
 			if g.Printed != "" {
