@@ -333,7 +333,7 @@ func oneConnectionOneUser(t *conform.ServerT) {
 	peers := members(t, "carol", "alice", "bob")
 	carol, alice, bob := peers[0], peers[1], peers[2]
 	for _, p := range []*conform.Peer{alice, bob} {
-		sent := t.Text("I am " + p.Who)
+		sent := t.Text("this is " + p.Who)
 		publish(t, p, sent)
 		carol.Expect(conform.Exactly("msg " + p.Name + " " + sent).Because(func(got string) string {
 			for _, other := range []*conform.Peer{alice, bob} {
@@ -357,7 +357,7 @@ func memberBeforeSpeaking(t *conform.ServerT) {
 		}
 	}
 	t.Note("Nothing has reached him. Now he sends a line.")
-	bob.Send("msg " + t.Text("here I am"))
+	bob.Send("msg " + t.Text("here we are"))
 	bob.PassOver(func(line string) bool { return !isMessage(line) })
 	cause := ""
 	if reaches(t, alice, bob) {

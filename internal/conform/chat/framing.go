@@ -212,7 +212,7 @@ func crlf(t *conform.ServerT, ends ...string) {
 		fence = asBefore(usual(t, peers[0], t.Fence().Command))
 	}
 	for i := range t.UpTo(lines, "lines") {
-		endsInCR(t, peers[0], peers[1], t.Text(fmt.Sprintf("with a CR at the end %d", i+1)), ends, fence)
+		endsInCR(t, peers[0], peers[1], t.Text(fmt.Sprintf("with a return at the end %d", i+1)), ends, fence)
 	}
 }
 
@@ -283,7 +283,7 @@ func commandCase(t *conform.ServerT) {
 func unfinishedLine(t *conform.ServerT) {
 	peers := room(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
-	text := t.Text("I hereby give you my")
+	text := t.Text("we hereby give you our")
 	t.Note("This line has no LF when alice half-closes.")
 	alice.SendParts("msg " + text)
 	alice.HalfClose()

@@ -192,7 +192,7 @@ func acceptsPlainName(t *conform.ServerT, p *conform.Peer) bool {
 }
 
 func speaksWithoutLogin(t *conform.ServerT) {
-	alice, bob, text := t.Connect("alice"), chatter(t, "bob"), t.Text("I have no name")
+	alice, bob, text := t.Connect("alice"), chatter(t, "bob"), t.Text("without a name")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + text)
 	alice.Expect(msgok.Because(func(got string) string { return whyRefused(t, alice, got) }))
@@ -216,7 +216,7 @@ func whyRefused(t *conform.ServerT, p *conform.Peer, got string) string {
 
 // numberOf returns the number in p's given name.
 func numberOf(t *conform.ServerT, p, listener *conform.Peer) int {
-	text := t.Text("who am I?")
+	text := t.Text("who is this?")
 	publish(t, p, text)
 	given := heardPublicly(t, listener, text)
 	number, err := strconv.Atoi(strings.TrimPrefix(given, "Anonymous"))
@@ -420,7 +420,7 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 		if got := answer(t, alice); !strings.HasPrefix(got, "loginerr") {
 			t.Skip("it requires a refused login, but this one was answered with %s", conform.Quote(got+"\n"))
 		}
-		text := t.Text("who am I now?")
+		text := t.Text("who is this now?")
 		publish(t, alice, text)
 		carol.Expect(conform.Exactly("msg " + alice.Name + " " + text).Because(func(got string) string {
 			if strings.HasSuffix(got, " "+text) {

@@ -100,7 +100,7 @@ func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
 		list = namesAsked(alice)
 	}
 	heard := hears(t, bob)
-	own := t.Text("I am")
+	own := t.Text("here")
 	afterwards := count(publish(t, bob, own)) // counts alice instead of bob
 	heardPublicly(t, carol, text)
 	given := heardPublicly(t, carol, own)
@@ -357,8 +357,8 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 	const round = 10 * floodLine // the bytes of one speaker
 	var began []time.Time        // of each round
 	reader := unread(t, fmt.Sprint(kind, attempt), nil, alice)
-	reader.Send("login "+reader.Name, "msg "+t.Text("I have a name"))
-	heardPublicly(t, alice, t.Text("I have a name"))
+	reader.Send("login "+reader.Name, "msg "+t.Text("with a name"))
+	heardPublicly(t, alice, t.Text("with a name"))
 	t.Note("The client %s reads nothing. Others send %s messages of %d bytes until it is not in the list.", reader.Who, kind, floodLine)
 	for range t.AllOf(floodSpeakers, "speakers") {
 		began = append(began, time.Now())

@@ -209,7 +209,7 @@ func privmsgWholeText(t *conform.ServerT) {
 
 func privmsgNeedsLogin(t *conform.ServerT) {
 	bob, alice := member(t, "bob"), t.Connect("alice")
-	alice.Send(privmsg(bob.Name, t.Text("I have no name")))
+	alice.Send(privmsg(bob.Name, t.Text("without a name")))
 	alice.Expect(conform.Exactly("msgerr unauthorized").Because(func(got string) string {
 		if got == "msgok 1" {
 			return "it does not check whether the sender has logged in"
@@ -240,7 +240,7 @@ func privmsgUnknownRecipient(t *conform.ServerT) {
 	nobody := t.Name("nobody")
 	alice.Send(privmsg(nobody, t.Text("is there anybody?")))
 	alice.Expect(conform.Exactly(incorrectRecipient).Because(func(got string) string {
-		return overlookRefusal(t, t.Connect("bob"), got, incorrectRecipient, nobody, privmsg(alice.Name, t.Text("I have no name")))
+		return overlookRefusal(t, t.Connect("bob"), got, incorrectRecipient, nobody, privmsg(alice.Name, t.Text("without a name")))
 	}))
 }
 

@@ -395,7 +395,7 @@ func msgGivenName(t *conform.ServerT) {
 	peers := []*conform.Peer{chatter(t, "alice"), t.Connect("bob"), t.Connect("carol")}
 	var names []string
 	for _, speaker := range peers[1:] {
-		text := t.Text("who am I?")
+		text := t.Text("who is this?")
 		speaker.PassOver(isMessage)
 		speaker.Send("msg " + text)
 		speaker.Expect(msgok.Because(func(got string) string { return whyRefused(t, speaker, got) }))

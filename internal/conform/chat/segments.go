@@ -241,7 +241,7 @@ func lineAndEnd(t *conform.ServerT) {
 	peers := room(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]
 	alice.Ignore()
-	text := t.Text("I must go")
+	text := t.Text("time to go")
 	alice.SendParts("msg " + text + "\n")
 	alice.HalfClose()
 	bob.Expect(publicMessage(text))

@@ -100,6 +100,19 @@ func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 	}
 }
 
+// A server that converts whole lines to lower case fails only the checks of texts.
+func TestTextInLowerCase(t *testing.T) {
+	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return cutConn{conn, strings.ToLower} })
+	if r := runAlone(t, "text-letters", opts); !strings.Contains(r.Cause, "lower case") {
+		t.Errorf("%s: %q", r.Status, r.Cause)
+	}
+	for _, check := range []string{"crlf", "one-connection-one-user", "speaks-without-login"} {
+		if r := runAlone(t, check, opts); r.Status == conform.Failed {
+			t.Errorf("%s: %s", check, r.Message)
+		}
+	}
+}
+
 func TestPrivateTextKeepsCapitals(t *testing.T) {
 	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return cutConn{conn, strings.ToLower} })
 	if r := runAlone(t, "privmsg-whole-text", opts); r.Status != conform.Failed {

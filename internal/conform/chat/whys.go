@@ -17,6 +17,7 @@ var altered = []struct {
 	{"it removes the word `msg` from the text too", func(text string) string { return strings.ReplaceAll(text, "msg ", "") }},
 	{"it replaces several spaces with one", func(text string) string { return strings.Join(strings.Fields(text), " ") }},
 	{"it removes the spaces at the start of the text", func(text string) string { return strings.TrimLeft(text, " ") }},
+	{"it converts the text to lower case", strings.ToLower},
 	{"it drops every byte that is not ASCII", func(text string) string { return swapped(text, "", "") }},
 	{"it replaces every character that is not ASCII with ?", func(text string) string { return swapped(text, "?", "") }},
 	{"it replaces every byte that is not ASCII with ?", func(text string) string { return swapped(text, "", "?") }},

@@ -100,6 +100,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 			for fmt.Sscanf(ask("inbox"), "inbox %d", &count); count > 0; count-- {
 				line, _ := answers.ReadString('\n')
 				_, rest, _ := strings.Cut(line, " ")
+				if name == "careful-capitalizes-senders" {
+					rest = strings.ToUpper(rest[:1]) + rest[1:]
+				}
 				if name != "careful-formats" {
 					rest = strings.ReplaceAll(rest, "%", "%%")
 				}
@@ -171,6 +174,7 @@ func TestSlipsAreNamed(t *testing.T) {
 		{"careful", "client-inbox-kinds", conform.Failed, "look the same"},
 		{"careful-labels-privmsg", "client-inbox-kinds", conform.Passed, ""},
 		{"careful-labels-msg", "client-inbox-kinds", conform.Remark, "to swap"},
+		{"careful-capitalizes-senders", "client-inbox", conform.Failed, "changes the names"},
 		{"careful", "client-users", conform.Passed, ""},
 		{"careful-appends", "client-users", conform.Remark, "who has left"},
 		{"careful", "client-inbox-words", conform.Passed, ""},
@@ -188,7 +192,7 @@ func TestSlipsAreNamed(t *testing.T) {
 			}
 			results := run(t, conform.Options{Programs: programs, Only: []string{c.check}}).Results
 			r := results[slices.IndexFunc(results, func(r conform.Result) bool { return r.Check.ID == c.check })]
-			if r.Status != c.status || !strings.Contains(r.Message, c.says) {
+			if r.Status != c.status || !strings.Contains(r.Message+r.Cause, c.says) {
 				t.Errorf("it has %s: %s", r.Status, r.Message)
 			}
 		})

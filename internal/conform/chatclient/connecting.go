@@ -32,7 +32,7 @@ func connecting() []*conform.Check {
 		{
 			ID: "client-quit", Rule: proto.P11, Step: stepDisconnect, Points: 1, Needs: needConnect, TestClient: quit,
 			Title: "Quitting closes the connection and ends the program",
-			Hint:  "The menu's loop does not end, or a thread that still reads keeps the program running.",
+			Hint:  "The menu's loop does not end, or a thread that still reads keeps the program running. Or it waits for a last key.",
 		},
 		{
 			ID: "client-server-closes", Rule: proto.P15, Also: []proto.Rule{proto.P73}, Step: stepDisconnect, Points: 2, Needs: and(needConnect, reconnectID), TestClient: serverCloses,

@@ -77,7 +77,12 @@ func inbox(t *conform.ClientT) {
 		}
 		return ""
 	}, from, first, second, third)
-	t.ShowsOr(func(string) string { return "it does not show who has sent a message" }, from, bob, carol)
+	t.ShowsOr(func(shown string) string {
+		if shown = strings.ToLower(shown); strings.Contains(shown, "bob") && strings.Contains(shown, "carol") {
+			return "it shortens or changes the names of senders"
+		}
+		return "it does not show who has sent a message"
+	}, from, bob, carol)
 	readsOn(t, p)
 }
 

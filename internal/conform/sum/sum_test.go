@@ -135,7 +135,15 @@ func TestFormsOfASum(t *testing.T) {
 	}
 }
 
-// formatting starts a server that sends its sums in a form.
+// Only sum-leading-zeros counts that mistake.
+func TestLongRequestsWithoutZeros(t *testing.T) {
+	results := run(t, conform.Options{Address: formatting(t, "%d\n"), Only: []string{"sum-cut-long"}}).Results
+	if r := results[len(results)-1]; r.Status != conform.Passed {
+		t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+	}
+}
+
+// formatting starts a server that sends its sums in a form, and refuses leading zeros.
 func formatting(t *testing.T, form string) (address string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -145,6 +153,10 @@ func formatting(t *testing.T, form string) (address string) {
 	serve := func(conn net.Conn) {
 		defer conn.Close()
 		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			if strings.HasPrefix(lines.Text(), "0") {
+				fmt.Fprintln(conn, "error")
+				continue
+			}
 			var a, b int
 			fmt.Sscanf(lines.Text(), "%d+%d", &a, &b)
 			fmt.Fprintf(conn, form, a+b)
