@@ -44,8 +44,8 @@ func (s *Server) browsers(opts Options) *service {
 
 // origins returns the hosts under whose names we are known.
 func origins(opts Options) (own []web.Origin) {
-	for _, text := range append([]string{opts.ACME.Host}, opts.WebOrigins...) {
-		if o, err := web.ParseOrigin(text); err == nil { // they are validated, but the first may be empty
+	for _, text := range append([]string{"https://" + opts.ACME.Host}, opts.WebOrigins...) {
+		if o, err := web.ParseOrigin(text); err == nil { // they are validated, but the first may have no host
 			own = append(own, o)
 		}
 	}
