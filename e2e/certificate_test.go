@@ -124,6 +124,7 @@ func TestACME(t *testing.T) {
 	env, flags, roots := authority(t, port, 24*time.Hour)
 	admin := "127.0.0.1:" + freePort(t)
 	s := serveWith(t, env, append(flags, "--admin", admin)...)
+	s.log.await(t, "urn:ietf:params:acme:error:")
 	s.log.await(t, "check that port 443 of the host leads to")
 	awaitReport(t, admin+"/healthz", "has not issued")
 	awaitReport(t, admin+"/metrics", "expiry_timestamp_seconds 1\n")
@@ -133,6 +134,12 @@ func TestACME(t *testing.T) {
 	s.pages = "127.0.0.1:" + port
 	s.start()
 	first := nextCertificate(t, port, roots, nil)
+	for line := ""; !strings.Contains(line, "https://"+publicName+":"+port+"/"); {
+		var err error
+		if line, err = s.out.ReadString('\n'); err != nil || strings.Contains(line, "https://127.") {
+			t.Fatalf("the greeting has %q, %v", line, err)
+		}
+	}
 	s.stop()
 	s.start()
 	if !nextCertificate(t, port, roots, nil).Equal(first) {

@@ -18,13 +18,13 @@ import (
 
 // announce prints the addresses of the server, and writes them to the address file.
 // boardPath is where the class board has its page.
-func announce(addrs []server.Addr, proxies server.Proxies, boardPath, addrFile string, out io.Writer) error {
+func announce(addrs []server.Addr, opts *server.Options, boardPath, addrFile string, out io.Writer) error {
 	if addrFile != "" {
 		if err := writeAddrFile(addrFile, addrs); err != nil {
 			return fmt.Errorf("--addr-file: %w", err)
 		}
 	}
-	text := greeting(addrs, proxies)
+	text := greeting(addrs, opts.Proxies, opts.ACME.Host)
 	if i := indexOf(addrs, "board"); i >= 0 {
 		text += fmt.Sprintf("The class board, whose address only the teacher should know:\n  http://%s%s\n", reachable(addrs[i].Addr), boardPath)
 	}
@@ -47,8 +47,9 @@ func indexOf(addrs []server.Addr, service string) int {
 	return slices.IndexFunc(addrs, func(a server.Addr) bool { return a.Service == service })
 }
 
-// greeting says where the server listens and how to try it.
-func greeting(addrs []server.Addr, proxies server.Proxies) string {
+// greeting says where the server listens and how to try it. certified is the name in its
+// certificate from an authority, or "".
+func greeting(addrs []server.Addr, proxies server.Proxies, certified string) string {
 	var b strings.Builder
 	open := false
 	b.WriteString("parley is listening.\n")
@@ -76,11 +77,14 @@ func greeting(addrs []server.Addr, proxies server.Proxies) string {
 	fmt.Fprintf(&b, "Try it from another terminal:\n  nc %s %s      and type: msg hello\n", host, port)
 	fmt.Fprintf(&b, "  parley chat%s\n  parley menu%s\n", address, address)
 	if i := indexOf(addrs, "web"); i >= 0 {
-		scheme := "http"
+		scheme, page := "http", reachable(addrs[i].Addr)
 		if addrs[i].Secure {
 			scheme = "https"
 		}
-		fmt.Fprintf(&b, "or in a browser:\n  %s://%s/\n", scheme, reachable(addrs[i].Addr))
+		if certified != "" {
+			page = strings.TrimSuffix(fmt.Sprintf("%s:%d", certified, addrs[i].Addr.Port), ":443")
+		}
+		fmt.Fprintf(&b, "or in a browser:\n  %s://%s/\n", scheme, page)
 	}
 	return b.String()
 }

@@ -180,7 +180,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 		return err
 	}
 	// Clients that connect now wait in the queues of the listeners.
-	if err := announce(srv.Addrs(), f.opts.Proxies, boardPath, f.addrFile, w.out); err != nil {
+	if err := announce(srv.Addrs(), &f.opts, boardPath, f.addrFile, w.out); err != nil {
 		stopControl()
 		srv.Close()
 		return err

@@ -1,15 +1,19 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -97,6 +101,33 @@ func (c cache) Put(ctx context.Context, name string, data []byte) error {
 	return nil
 }
 
+// challengeLogger logs why a challenge has failed (RFC 8555, section 8). autocert drops that reason.
+type challengeLogger struct{ log *slog.Logger }
+
+// RoundTrip implements [http.RoundTripper].
+func (l challengeLogger) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20)) // a chain of certificates has a few KB
+	if err != nil {
+		return nil, err
+	}
+	answer.Body = io.NopCloser(bytes.NewReader(body))
+	var authorization struct {
+		Challenges []struct{ Error struct{ Type, Detail string } }
+	}
+	_ = json.Unmarshal(body, &authorization) // other answers have no challenges
+	for _, c := range authorization.Challenges {
+		if c.Error.Type != "" {
+			l.log.Warn("the authority could not verify the host", "problem", c.Error.Type, "detail", c.Error.Detail)
+		}
+	}
+	return answer, nil
+}
+
 // useACME makes c follow the certificate of an authority, and config answer its challenges
 // (RFC 8737). Other handshakes never reach autocert, so clients can neither cause orders nor
 // wait for one.
@@ -106,7 +137,8 @@ func (c *certificate) useACME(a ACME, config *tls.Config) error {
 	}
 	manager := &autocert.Manager{
 		Prompt: autocert.AcceptTOS, HostPolicy: autocert.HostWhitelist(a.Host),
-		Cache: cache{autocert.DirCache(a.folder()), c.log}, Client: &acme.Client{DirectoryURL: a.Directory},
+		Cache:  cache{autocert.DirCache(a.folder()), c.log},
+		Client: &acme.Client{DirectoryURL: a.Directory, HTTPClient: &http.Client{Transport: challengeLogger{c.log}}},
 	}
 	challenge := &tls.Config{MinVersion: tls.VersionTLS12, CurvePreferences: curves, NextProtos: []string{acme.ALPNProto}, GetCertificate: manager.GetCertificate}
 	check := config.GetConfigForClient
