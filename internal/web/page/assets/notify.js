@@ -98,7 +98,8 @@ export class Notifier {
    * @param {Message} m
    */
   #show(c, m) {
-    const body = ordered(m.text.slice(0, 200)).toWellFormed().replace(noncharacters, "\ufffd");
+    const text = ordered(m.text.slice(0, 200)).toWellFormed().replace(noncharacters, "\ufffd");
+    const body = text.replace(/<(?=[\w/])|&(?=#|\w+;)/g, "$&\u2060"); // WebKit on Linux passes markup on to the desktop
     const options = { body, tag: nameOf(`${this.#chat.me.name} ${c.name}`), renotify: true };
     try {
       const shown = new Notification(m.from, options);

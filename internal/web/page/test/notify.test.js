@@ -59,6 +59,11 @@ test("a mention takes no notification away from private messages", async () => {
   mock.timers.tick(60_000);
   assert.equal(body, "a\ufffd\ufffd\ufffdb");
 
+  // WebKit on Linux passes markup on to the desktop.
+  chat.onunread({ name: "eve", unread: 1 }, { from: "eve", text: "<b>&#x202e;" });
+  mock.timers.tick(60_000);
+  assert.doesNotMatch(body, /<b|&#/);
+
   // Another chat under the same host does not replace it.
   const ours = tag;
   location.pathname = "/other/";
