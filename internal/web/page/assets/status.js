@@ -43,8 +43,10 @@ export function status({ link, ready, wanted, nextLogin }, { me, blocked }, now 
 /** @param {import("./wire.js").Link} link */
 function lost({ code, tries }) {
   if (code === 1013) return { state: "gone", text: "the server is full, next try in" };
-  if (code === 1001) return { state: "gone", text: "the server was stopped, next try in" };
-  if (tries >= gone) return { state: "gone", text: "the server does not answer, next try in" };
+  // Only a reload lets the user accept a new self-signed certificate, and a page cannot see that one has come.
+  const advice = tries >= gone && location.protocol === "https:" ? " (reload if it is back)" : "";
+  if (code === 1001) return { state: "gone", text: `the server was stopped${advice}, next try in` };
+  if (tries >= gone) return { state: "gone", text: `the server does not answer${advice}, next try in` };
   if (code === 1008) return { state: "waiting", text: "your connection was too slow, next try in" };
   return { state: "waiting", text: "reconnecting in" };
 }
