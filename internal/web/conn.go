@@ -337,8 +337,10 @@ func (l lifeline) Read(p []byte) (int, error) {
 	}
 	began, wait := time.Now(), pingEvery
 	for asked := false; ; asked = true {
-		_ = l.nc.SetReadDeadline(time.Now().Add(wait)) // an error shows at the read
-		n, err := l.nc.Read(p)
+		n, err := l.readWithin(p, wait)
+		if asked && n == 0 && errors.Is(err, os.ErrDeadlineExceeded) {
+			n, err = l.readWithin(p, lastLook)
+		}
 		sent := l.sent.Load()
 		l.seen = min(max(l.seen, sent-maxUnread), sent)
 		if n > 0 {
@@ -349,9 +351,18 @@ func (l lifeline) Read(p []byte) (int, error) {
 		if asked || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return 0, err
 		}
-		wait = l.patience + time.Duration(sent-l.seen)*time.Second/slowest
+		wait = l.patience - lastLook + time.Duration(sent-l.seen)*time.Second/slowest
 		l.answer(opPing, strconv.AppendInt(nil, sent, 10))
 	}
+}
+
+// lastLook is the end of the time for a pong. It has its own read, because after a pause of the
+// server, the first one can time out although the pong has arrived.
+const lastLook = 100 * time.Millisecond
+
+func (l lifeline) readWithin(p []byte, wait time.Duration) (int, error) {
+	_ = l.nc.SetReadDeadline(time.Now().Add(wait)) // an error shows at the read
+	return l.nc.Read(p)
 }
 
 // receive is the reader.

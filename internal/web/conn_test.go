@@ -69,6 +69,32 @@ func TestTimeForAPong(t *testing.T) {
 	}
 }
 
+// paused is a network whose server stands still after its ping. A deadline that has passed wins over
+// the bytes that have arrived meanwhile.
+type paused struct {
+	net.Conn
+	reads int
+}
+
+func (p *paused) Read(b []byte) (int, error) {
+	if p.reads++; p.reads <= 2 {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return len(b), nil
+}
+
+// Rules: P-70, P-91
+func TestPongDuringAPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		browser, nc := net.Pipe()
+		defer nc.Close()
+		go func() { _, _ = io.Copy(io.Discard, browser) }()
+		if _, err := (lifeline{newConn(&paused{Conn: nc}, nil, 0)}).Read(make([]byte, 1)); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // A flood of refused browsers that never answer must not hold the page's places for a second each.
 func TestCrowdedEndsAtOnce(t *testing.T) {
 	for ending, want := range map[Ending]time.Duration{Full: closeWithin, Crowded: 0} {
