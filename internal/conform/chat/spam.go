@@ -403,7 +403,11 @@ func spamCommandsDuringBlock(t *conform.ServerT) {
 	alice := blocked(t, func(who string) *conform.Peer { return member(t, who) })
 	alice.PassOver(nil)
 	t.Note("Alice is blocked. That applies to her messages, not to her other commands.")
-	for _, command := range []string{"help", "users"} {
+	commands := []string{"help", "users"}
+	if !t.Course() { // there they are optional
+		commands = append(commands, "inbox", "joke")
+	}
+	for _, command := range commands {
 		alice.Send(command)
 		line := alice.Expect(conform.Want{Says: "an answer to " + conform.Quote(command+"\n"), Is: func(string) bool { return true }})
 		switch {

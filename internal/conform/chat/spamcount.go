@@ -18,7 +18,7 @@ func spamCountsMessages(t *conform.ServerT) {
 	alice.PassOver(isMessage)
 	t.Note("None of these lines counts as a message.")
 	nobody := t.Name("nobody")
-	for _, line := range []string{"help", "dance", "msg", "privmsg", privmsg(nobody, t.Text("hi"))} {
+	for _, line := range []string{"help", "inbox", "joke", "dance", "msg", "privmsg", privmsg(nobody, t.Text("hi"))} {
 		for range 3 {
 			alice.Send(line)
 			answer(t, alice)
@@ -82,6 +82,9 @@ func spamCountsDelivered(t *conform.ServerT) {
 	}
 	if want := refusal(t); !want.Is(got) {
 		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+want.Says, "it was %s", conform.Quote(got+"\n"))
+	}
+	if isRefusal(got, 0, roundedUp(t.SpamBlock())-2) { // another check judges the rounding
+		t.Fail(conform.WrongLine, "a block of "+t.SpamBlock().String(), "bob got %s", conform.Quote(got+"\n"))
 	}
 	t.Note("The block holds for private messages too, also after another command.")
 	bob.Send("help")
