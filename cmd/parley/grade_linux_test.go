@@ -215,6 +215,18 @@ func TestSandboxIsLocalhost(t *testing.T) {
 	}
 }
 
+// The grader must recognise that in the report of the real checker.
+func TestClientOutOfTimeIsLate(t *testing.T) {
+	class, settings := t.TempDir(), filepath.Join(t.TempDir(), "course.toml")
+	submission(t, class+"/alice", "sum-client", "sleep 60")
+	if err := os.WriteFile(settings, []byte(`limits.time = "1s"`), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got := gradesOf(t, class, "--course", settings)["alice"]; !strings.Contains(got["remarks"], "if run calls a build tool") {
+		t.Error(got)
+	}
+}
+
 // parley course check accepts a file of keys in every section.
 func TestKeysInEverySection(t *testing.T) {
 	for _, part := range []string{"sum-client", "sum-server"} {

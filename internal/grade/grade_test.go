@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -36,14 +35,11 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// check writes the file that the submission's command names, as its report. One that begins with ! is its error.
+// check writes the file that the submission's command names, as its report.
 func check(_ context.Context, args []string, _ func([]string) []string) (string, error) {
 	text, err := os.ReadFile(args[len(args)-1])
 	if err != nil {
 		return "", err
-	}
-	if problem, ok := strings.CutPrefix(string(text), "!"); ok {
-		return "", errors.New(problem)
 	}
 	return "", os.WriteFile(args[slices.Index(args, "--json")+1], text, 0o600)
 }

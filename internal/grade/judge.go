@@ -108,7 +108,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 		o = j.check(ctx, box, check)
 		o.Late = j.startsLate()
 	}
-	o.Late = o.Late || !isServer(j.Part) && strings.Contains(o.Problem, conform.OutOfTime) // each check starts it
+	o.Late = o.Late || !isServer(j.Part) && strings.HasPrefix(j.graded().Problem, conform.OutOfTime) // each check starts it
 	why := j.whyNoAnswers()
 	if o.Problem != "" || why == "" {
 		return o
@@ -119,10 +119,16 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	return o
 }
 
+// graded returns the results in the newest report, without points.
+func (j *Job) graded() *Grade {
+	g := new(Grade)
+	g.read(new(Part), filepath.Join(j.Work, reportFile))
+	return g
+}
+
 // startsLate reports whether a client may have failed only because it did not start in time.
 func (j *Job) startsLate() bool {
-	var g Grade
-	g.read(new(Part), filepath.Join(j.Work, reportFile))
+	g := j.graded()
 	return !isServer(j.Part) && slices.ContainsFunc(g.results, func(r checkResult) bool {
 		absent := r.Kind == conform.NotConnected || r.Kind == conform.Timeout && j.Part == conform.Client // only it has a menu
 		return r.Message == conform.LateStart || absent && r.Step == 1 && r.Took >= float64(conform.StartTime.Milliseconds())
@@ -147,8 +153,7 @@ const lastUnanswered = 15
 
 // whyNoAnswers returns the failure if most checks of a server were skipped because of its answers, or "".
 func (j *Job) whyNoAnswers() string {
-	var g Grade
-	g.read(new(Part), filepath.Join(j.Work, reportFile))
+	g := j.graded()
 	at := slices.IndexFunc(g.results, func(r checkResult) bool { return r.ID == "answers" })
 	if at < 0 || !g.mostlySkipped() {
 		return ""

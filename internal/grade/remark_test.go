@@ -45,7 +45,7 @@ func TestGradescopeNamesTheMistake(t *testing.T) {
 // dotnet run starts in time, but takes seconds in each check. Gradescope must show the whole advice.
 func TestClientRunsOutOfTime(t *testing.T) {
 	opts, _ := options(t)
-	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", "!"+conform.OutOfTime+" 5m0s")
+	submit(t, opts.Folder+"/alice", "project.toml", runs, "report.json", `{"verdict": "none", "broken": "`+conform.OutOfTime+` 5m0s"}`)
 	class, err := grade.Run(t.Context(), opts)
 	if err != nil {
 		t.Fatal(err)
