@@ -73,7 +73,17 @@ func listenAt(addresses []string, port int) (string, error) {
 // programs prepares how to start the program. It connects to listen, or else to a free
 // port if it accepts one, or else to the standard address.
 func (f *checkFlags) programs(w world, command []string, listen, standard string) error {
-	if listen == "" && !strings.Contains(strings.Join(command, " "), "{port}") && f.keys == "" {
+	var keys drive.Keys
+	if f.keys != "" {
+		text, err := os.ReadFile(f.keys)
+		if err != nil {
+			return usagef("--keys: %w", err)
+		}
+		if keys, err = drive.ParseKeys(f.keys, string(text)); err != nil {
+			return usagef("--keys: %w", err)
+		}
+	}
+	if listen == "" && !strings.Contains(strings.Join(command, " "), "{port}") && !keys.AsksForPort() {
 		listen = standard
 	}
 	if len(command) == 0 {
@@ -85,17 +95,7 @@ func (f *checkFlags) programs(w world, command []string, listen, standard string
 		fmt.Fprintln(w.err, "parley: note: on this system, your program gets pipes instead of a terminal. It must flush its output after each question.")
 	}
 	f.opts.Address = shellWords(command)
-	opts := drive.Options{Command: w.wrapped(command), Listen: listen}
-	if f.keys != "" {
-		text, err := os.ReadFile(f.keys)
-		if err != nil {
-			return usagef("--keys: %w", err)
-		}
-		if opts.Keys, err = drive.ParseKeys(f.keys, string(text)); err != nil {
-			return usagef("--keys: %w", err)
-		}
-	}
-	programs, err := drive.New(opts)
+	programs, err := drive.New(drive.Options{Command: w.wrapped(command), Listen: listen, Keys: keys})
 	if err != nil {
 		return usageError{err}
 	}
