@@ -62,8 +62,10 @@ func (l *link) releaseRevived() {
 }
 
 // forgetStray forgets the names that this node has learned from a replica, although the leader of
-// NATS has no entry about them. It must not delete them: in NATS 2.11, only that replica would refuse
-// the deletion, and then number all entries differently. The loop does not call it.
+// NATS has no entry about them. The loop does not call it.
+//
+// It only reads. In NATS 2.11, that replica alone would refuse a deletion that expects no entry,
+// and then number all entries differently.
 func (l *link) forgetStray() {
 	var known []*holding
 	l.room.opts.Do(func() { known = slices.Collect(maps.Values(l.presence.names)) })
