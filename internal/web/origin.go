@@ -152,8 +152,9 @@ func (h *handler) ownOrigin(w http.ResponseWriter, r *http.Request) bool {
 	}
 	// A browser sends a scheme and a host, and nothing else that a URL may have.
 	if u, err := url.Parse(given); err == nil && u.Host != "" && given == u.Scheme+"://"+u.Host {
-		// If only https:// is configured for it, the same host with http:// is foreign.
-		if h.isConfigured(u) || strings.EqualFold(u.Host, r.Host) && !h.isConfigured(&url.URL{Scheme: "https", Host: u.Host}) {
+		// Anybody on the way can forge the page at http:// of a secure host.
+		secure := r.TLS != nil || h.isConfigured(&url.URL{Scheme: "https", Host: u.Host})
+		if h.isConfigured(u) || strings.EqualFold(u.Host, r.Host) && (u.Scheme == "https" || !secure) {
 			return true
 		}
 	}

@@ -228,3 +228,16 @@ func TestConfiguredSchemeHoldsForTheOwnHost(t *testing.T) {
 		}
 	}
 }
+
+// On port 443, the Host has no port, so it is also that of the page on port 80.
+//
+// Rules: P-91
+func TestPlainPageIsForeignOverTLS(t *testing.T) {
+	for origin, refused := range map[string]bool{"http://127.0.0.1": true, "https://127.0.0.1": false} {
+		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "https://127.0.0.1/ws", nil)
+		r.Header = origins(origin)
+		if web.New(web.Options{}).ServeHTTP(w, r); (w.Code == http.StatusForbidden) != refused {
+			t.Errorf("%s: status %d", origin, w.Code)
+		}
+	}
+}
