@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"parley/internal/history"
 )
@@ -76,6 +78,31 @@ func TestStopAfterTheLogWasReplaced(t *testing.T) {
 		m.h.Close(t.Context())
 		if log, _ := os.ReadFile(file + "-wal"); string(log) != "other" || !strings.Contains(logged.String(), "could not save") {
 			t.Errorf("the new log has %d bytes, and the server says: %s", len(log), &logged)
+		}
+	})
+}
+
+// gzip deletes the file after it has made a copy that lacks the log of changes.
+//
+// Rules: X-4
+func TestDeletedFileCanBeSaved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logged strings.Builder
+		file, saved := newFile(t), newFile(t)
+		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
+		m.say("one").Stored()
+		must(t, os.Remove(file))
+		time.Sleep(5 * time.Second)
+		synctest.Wait()
+		advice := regexp.MustCompile(`copy_from=(\S+)`).FindAllStringSubmatch(logged.String(), -1)
+		if len(advice) != 1 {
+			t.Fatalf("the server says: %s", &logged)
+		}
+		content, err := os.ReadFile(advice[0][1])
+		must(t, err)
+		must(t, os.WriteFile(saved, content, 0o600))
+		if len(exported(t, saved)) != 1 {
+			t.Error("the copy lacks the message")
 		}
 	})
 }

@@ -99,6 +99,20 @@ func (l *Log) secureLog() {
 	}
 }
 
+// adviseRescue says where a deleted file can still be read, once it has all changes, and reports
+// whether it did. The server makes no copy itself, because the operator may want the messages gone.
+func (l *Log) adviseRescue() bool {
+	if lockByName || !l.file.followed.Load() || isUnlinked(l.lock.held) {
+		return false
+	}
+	if info, err := l.lock.file.Stat(); err != nil || !isUnlinked(info) {
+		return false
+	}
+	l.log.Warn("to keep the deleted history, copy it before you stop the server: what gzip or mv has copied may be damaged",
+		"file", l.opts.File, "copy_from", fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), l.lock.file.Fd()))
+	return true
+}
+
 // rescueLog writes a deleted log of changes to its name again, before the last descriptor of it is
 // closed. A checkpoint instead could stop halfway, and leave the file damaged. If another file has
 // that name, it only reports the danger.

@@ -61,10 +61,12 @@ func (b *batch) cost() int { return len(b.wire) + batchCost }
 func (l *Log) run() {
 	retry := time.NewTicker(retryEvery)
 	defer retry.Stop()
+	advised := false
 	for {
 		select {
 		case <-retry.C:
 			l.secureLog()
+			advised = advised || l.adviseRescue()
 			l.retry()
 		case <-l.wake:
 			l.commit()
