@@ -65,7 +65,7 @@ func Numbers() []Number {
 			"The checks send 8 MiB, not 64. They accept 0.75 to 1.5 MiB for 1 MiB, and 9.5 to 15 s for 10 s (more if the server is slow). " +
 				"The 10 s are checked only in sync mode. A warm-up server may take 20 s to close. " +
 				"Buffers on the way hide 64 KiB and 128 KiB, and whether each taken byte restarts the timeout. " +
-				"Large buffers also hide when `recipient busy` is due. " +
+				"Large buffers also hide when `recipient busy` is due, and whether a block counts for the 1 MiB. " +
 				"The server's tests cover those, and a congestion. " +
 				"On Linux's loopback, buffers hold all that waits for the late reader. So that check misses blocking and partial writes.",
 		},

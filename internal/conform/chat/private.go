@@ -201,7 +201,7 @@ func privmsgWholeText(t *conform.ServerT) {
 			if rest, ok := strings.CutPrefix(got, privmsg(alice.Name, "")); ok && strings.HasPrefix(text, rest+" ") {
 				return "it forwards only the first words of the text"
 			}
-			return ""
+			return whyAltered(text)(got)
 		}))
 		answer(t, alice)
 	}

@@ -191,7 +191,7 @@ func blockedAfterAPause(t *conform.ServerT) block {
 	if t.Course() {
 		return blocked(t, chatters(t))
 	}
-	p := chatter(t, "alice1")
+	p := t.Login("alice1")
 	p.PassOver(isMessage)
 	letsAll(t, p, rate)
 	t.Pause(700 * time.Millisecond)
@@ -322,6 +322,8 @@ func spamBlockNotProlonged(t *conform.ServerT) {
 	t.Pause(late)
 	stillRefused(t, alice, "too early")
 	if !t.Course() {
+		alice.Send(privmsg(t.Name("nobody"), t.Text("in private")))
+		answer(t, alice.Peer) // spam-counts-messages judges it
 		refusedToTheEnd(t, alice)
 		keepsTrying(t, alice)
 	}

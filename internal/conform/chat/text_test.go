@@ -115,7 +115,7 @@ func TestTextInLowerCase(t *testing.T) {
 
 func TestPrivateTextKeepsCapitals(t *testing.T) {
 	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return cutConn{conn, strings.ToLower} })
-	if r := runAlone(t, "privmsg-whole-text", opts); r.Status != conform.Failed {
+	if r := runAlone(t, "privmsg-whole-text", opts); !strings.Contains(r.Cause, "lower case") {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

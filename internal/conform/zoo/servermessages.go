@@ -75,6 +75,9 @@ func (c *chat) privmsg(m *member, arg string) string {
 		return c.unsupported()
 	}
 	if refused, answer := c.isSpam(m); refused {
+		if c.has("privmsg-prolongs-the-block") {
+			m.spam.until = time.Now().Add(m.spam.block)
+		}
 		return answer
 	}
 	to := c.recipient(name)

@@ -152,6 +152,7 @@ var chatFlaws = []flaw{
 	{"hangs-at-spam", proto.P43, "burst-answered", "stops to serve a client that publishes more than ten messages within a second"},
 	{"blocks-for-ever", proto.P60, "spam-block-ends", "blocks a client forever"},
 	{"prolongs-the-block", proto.P61, "spam-block-not-prolonged", "restarts the block with each refused message"},
+	{"privmsg-prolongs-the-block", proto.P61, "spam-block-not-prolonged", "restarts the block with each refused private message"},
 	{"counts-refused-messages", proto.P61, "spam-block-not-prolonged", "counts refused messages, so that a new block follows the old one"},
 	{"counts-half-a-second", proto.P60, "spam-second", "counts the messages of the last half second"},
 	{"counts-fixed-seconds", proto.P60, "spam-second", "forgets all messages when the first one is a second old"},
