@@ -13,6 +13,10 @@ import (
 // typeAhead is the number of keys that may wait for a Read.
 const typeAhead = 4096
 
+// usualKeys translates Home and End of tmux, screen, rxvt and mosh. The editor would type the letter
+// after ESC O.
+var usualKeys = strings.NewReplacer("\x1b[1~", "\x1b[H", "\x1b[4~", "\x1b[F", "\x1b[7~", "\x1b[H", "\x1b[8~", "\x1b[F", "\x1bO", "\x1b[")
+
 // Editor edits lines instead of the kernel, for a program that only reads and writes. A paste
 // becomes a part of the line, with spaces for its line breaks (decision 37).
 type Editor struct {
@@ -46,6 +50,10 @@ func Edit(in *os.File, out io.Writer, interrupt func()) (*Editor, error) {
 	if err != nil {
 		return nil, err
 	}
+	return newEditor(mode, in, out, interrupt), nil
+}
+
+func newEditor(mode *Raw, in io.Reader, out io.Writer, interrupt func()) *Editor {
 	e := &Editor{Raw: mode, typed: queue{keys: make(chan entry, typeAhead)}}
 	e.lines = term.NewTerminal(struct {
 		io.Reader
@@ -53,7 +61,7 @@ func Edit(in *os.File, out io.Writer, interrupt func()) (*Editor, error) {
 	}{&e.typed, out}, "")
 	_ = e.lines.SetSize(math.MaxInt32, 1) // the terminal wraps lines, because only it knows the column
 	go e.listen(NewKeys(in, OneLine), interrupt)
-	return e, nil
+	return e
 }
 
 // listen reads all the time, so Ctrl+C and Ctrl+Z also work while the program is busy.
@@ -72,7 +80,7 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 			if n := e.keys.Add(1); key == "\r" || key == "\n" {
 				e.ended.Store(n)
 			}
-			e.typed.keys <- entry{key, err}
+			e.typed.keys <- entry{usualKeys.Replace(key), err}
 		}
 	}
 }

@@ -1,0 +1,21 @@
+package terminal
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestHomeAndEnd(t *testing.T) {
+	for name, typed := range map[string]string{
+		"xterm": "b\x1b[Ha\x1b[Fc\x1bOP\r", // with F1
+		"mosh":  "b\x1bOHa\x1bOFc\r",
+		"tmux":  "b\x1b[1~a\x1b[4~c\r",
+		"rxvt":  "b\x1b[7~a\x1b[8~c\r",
+	} {
+		got, err := io.ReadAll(newEditor(nil, strings.NewReader(typed), io.Discard, nil))
+		if string(got) != "abc\n" || err != nil {
+			t.Errorf("%s: got %q, %v", name, got, err)
+		}
+	}
+}
