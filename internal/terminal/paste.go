@@ -13,8 +13,10 @@ import (
 )
 
 var (
-	anySequence        = regexp.MustCompile(`\x1b(\[[0-?]*[@-~])?`)
-	unfinishedSequence = regexp.MustCompile(`\x1b(\[[0-?]*)?$`)
+	anySequence = regexp.MustCompile(`\x1b(\[[0-?]*[@-~])?`)
+
+	// unfinishedSequence matches a part of a key, or of the terminal's answer about its background.
+	unfinishedSequence = regexp.MustCompile(`\x1b(\[[0-?]*|\]1[[:xdigit:]rg;:/]*\x1b?)?$`)
 
 	// shortCode matches codes in the output of programs, such as that of "tput sgr0". bubbletea
 	// takes each for a key with Alt, and waits 50 ms. That would end a paste without marks.

@@ -24,6 +24,7 @@ func testPasteFilter(t *testing.T) {
 		"\x1b[20|0~a\x1b|[201|~\r":      "|<a||>\r",
 		"<\x1b[3|1mred\x1b]0;><\x9f>":   "<|red]0;><?>",
 		"<a\xc3|,,\x03|\x03":            "<a|>|\x03",
+		"\x1b]|\x1b]11;rgb:0|f\x1b|\\a": "\x1b]|||\x1b]11;rgb:0f\x1b\\a",
 		"<a|,\x03|,\x03":                "<a|\x03|>",
 		"<a|\x03|,,\x03b>":              "<a|\x03|\x03b>",
 	} {

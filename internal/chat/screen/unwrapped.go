@@ -21,12 +21,13 @@ type file interface {
 
 // bubbletea leaves the alternate screen at the end, for a suspension and after a panic. Its
 // renderer turns autowrap on after some rows. It never splits a sequence between two writes.
+// Without an alternate screen, as in mosh, the shell continues in the last row.
 //
 // It also turns on two modes of the keyboard, and has no option against that. In them, the terminal
 // no longer translates Ctrl+C and similar keys for a Cyrillic layout or for Caps Lock.
 var corrections = strings.NewReplacer(
 	ansi.SetModeAltScreenSaveCursor, ansi.SetModeAltScreenSaveCursor+ansi.ResetModeAutoWrap,
-	ansi.ResetModeAltScreenSaveCursor, ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap,
+	ansi.ResetModeAltScreenSaveCursor, ansi.EraseEntireLine+ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap,
 	ansi.SetModeAutoWrap, "",
 	ansi.SetModifyOtherKeys2, "", ansi.PushKittyKeyboard(1), "", ansi.PopKittyKeyboard(1), "",
 	anchors[ansi.WcWidth], "", anchors[ansi.GraphemeWidth], "",

@@ -63,3 +63,13 @@ func TestKeyboardKeepsItsControlCodes(t *testing.T) {
 		t.Errorf("%q changes the keyboard's mode", mode)
 	}
 }
+
+// In mosh and GNU screen, the last frame stays, and the shell writes its prompt into the last row.
+func TestLastRowIsErased(t *testing.T) {
+	var out bytes.Buffer
+	program := tea.NewProgram(still{online(60, 12).View()}, tea.WithInput(nil),
+		tea.WithOutput(unwrapped{recorded{out: &out}}), tea.WithWindowSize(60, 12), tea.WithoutSignalHandler())
+	if _, err := program.Run(); err != nil || !strings.Contains(out.String(), "\x1b[2K\x1b[?1049l") {
+		t.Errorf("got %q, %v", &out, err)
+	}
+}
