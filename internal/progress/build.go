@@ -37,6 +37,9 @@ func (e *BuildError) Error() string { return "the build failed: " + e.Command }
 // place begins a message of a compiler: a file, and a line in it. Maven and C# put the line in brackets.
 var place = regexp.MustCompile(`^\S[^:]*(:\[?\d+[:,]|\(\d+,\d+\): )`)
 
+// logged begins a line of a log, whose time looks like a place.
+var logged = regexp.MustCompile(`^([^:]*[ T\[])?\d\d?:\d\d:\d\d`)
+
 var noError = regexp.MustCompile(`: warning|: note|^\[(WARNING|INFO)\]`)
 
 // failure begins an error without a place: of Maven, Gradle, Cargo or javac, CMake, and the linker.
@@ -48,7 +51,7 @@ func (e *BuildError) First() string {
 	var lines []string
 	found := false
 	for line := range strings.Lines(ansi.Strip(e.Printed)) {
-		if place.MatchString(line) {
+		if place.MatchString(line) && !logged.MatchString(line) {
 			if found {
 				break
 			}
@@ -82,7 +85,7 @@ func (e *BuildError) warningFor(message string) string {
 type head []byte
 
 func (h *head) Write(text []byte) (int, error) {
-	const most = 64 << 10
+	const most = 8 << 20 // Maven reports its downloads first
 	*h = append(*h, text[:min(len(text), most-len(*h))]...)
 	return len(text), nil
 }

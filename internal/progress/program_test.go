@@ -28,7 +28,7 @@ func write(t *testing.T, file, text string) {
 
 func TestBuildFails(t *testing.T) {
 	p := &progress.Program{Folder: t.TempDir(), Course: course.Default(), Command: course.Program{Build: "cat errors && exit 1"}}
-	write(t, filepath.Join(p.Folder, "errors"), `# chat/client
+	write(t, filepath.Join(p.Folder, "errors"), strings.Repeat("Downloading\n", 20_000)+`# chat/client
 Chat.java:2: warning: deprecated
 	in that line
 chat.c:2:1: note: include a header
@@ -58,6 +58,7 @@ func TestFirstErrorOfBuildTools(t *testing.T) {
 	for want, printed := range map[string]string{
 		"[ERROR] /a/Chat.java:[12,5] first": "[INFO] Scanning\n[WARNING] /a/Chat.java:[2,1] old\n" +
 			"[\x1b[1;31mERROR\x1b[m] /a/Chat.java:[12,5] first\n[ERROR] /a/Chat.java:[13,5] second\n",
+		"[ERROR] a test failed":                                 "Jan 02, 2027 1:30:02 AM Chat main\n[12:30:02] up\n2027-01-02T12:30:02 up\n[ERROR] a test failed\n",
 		"[ERROR] invalid target release":                        strings.Repeat("[INFO] step\n", 20) + "[ERROR] invalid target release\n",
 		strings.Repeat("-- step\n", 11) + "undefined reference": strings.Repeat("-- step\n", 20) + "undefined reference\n",
 		"/usr/bin/ld: main" + strings.Repeat("\nmore", 11):      "/usr/bin/ld: main" + strings.Repeat("\nmore", 20),

@@ -10,6 +10,7 @@ import (
 
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
+	"parley/internal/course"
 	"parley/internal/rules"
 )
 
@@ -168,7 +169,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	var first []conform.Result
 	opts.Progress = func(result conform.Result) {
 		known[result.Check] = &result
-		s.Program.say("step %d, %d of %d checks", opts.Step, len(known), len(checks))
+		s.Program.say("step %s, %d of %d checks", course.StepName(opts.Step), len(known), len(checks))
 		for ; first == nil && len(open) > 0 && known[open[0]] != nil; open = open[1:] {
 			s.note(known[open[0]])
 			if next := known[open[0]]; next.Status == conform.Failed && next.Kind != conform.BrokeOff {
@@ -178,7 +179,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 		}
 	}
 	opts.Waiting = func(_ *conform.Check, what string) {
-		s.Program.say("step %d, %d of %d checks, waiting for %s", opts.Step, len(known), len(checks), rules.Conceal(what))
+		s.Program.say("step %s, %d of %d checks, waiting for %s", course.StepName(opts.Step), len(known), len(checks), rules.Conceal(what))
 	}
 	run, err := s.Program.run(ctx, checks, opts)
 	switch {
