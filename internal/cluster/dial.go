@@ -139,6 +139,7 @@ func (n *remote) connect(ctx context.Context) (err error) {
 			n.server.Store(new(c.ConnectedUrl()))
 		}),
 		nats.MaxReconnects(-1), nats.ReconnectWait(retryPause), nats.ReconnectBufSize(-1),
+		nats.ReconnectJitter(nats.DefaultReconnectJitter, nats.DefaultReconnectJitter), // the default for TLS is half of the grace
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
 		nats.IgnoreAuthErrorAbort(), // else a NATS that refuses us twice is never asked again
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
@@ -157,12 +158,7 @@ func (n *remote) connect(ctx context.Context) (err error) {
 	if strings.Contains(n.opts.URLs, ",") {
 		opts = append(opts, nats.IgnoreDiscoveredServers())
 	}
-	if n.opts.Credentials != "" {
-		opts = append(opts, nats.UserCredentials(n.opts.Credentials))
-	}
-	if n.opts.CA != "" {
-		opts = append(opts, nats.ClientTLSConfig(nil, n.opts.trusted))
-	}
+	opts = append(opts, n.opts.security(ctx)...)
 	if n.conn, err = nats.Connect(n.opts.URLs, opts...); err != nil {
 		return err
 	}

@@ -314,3 +314,10 @@ func TestHoldEndsWithItsConnection(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// A node must notice in time that a short outage is over.
+func TestGraceHasSeveralAttempts(t *testing.T) {
+	if pause := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{}).ReconnectPause(); pause > cluster.DefaultGrace/4 {
+		t.Errorf("attempts are up to %v apart", pause)
+	}
+}

@@ -253,3 +253,9 @@ func (l *BusyLeader) Node(url string) Options {
 	}
 	return opts
 }
+
+// ReconnectPause is the longest time between two attempts of the library, with or without TLS.
+func (r *Room) ReconnectPause() time.Duration {
+	o := &r.remote().conn.Opts
+	return o.ReconnectWait + max(o.ReconnectJitter, o.ReconnectJitterTLS)
+}

@@ -1,10 +1,8 @@
 package cluster
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/x509"
 	"fmt"
 	"log/slog"
 	"math"
@@ -199,17 +197,3 @@ func (o *Options) subject(log Log, key string) string {
 
 // node is the subject of questions to a node.
 func (o *Options) node(address string) string { return "parley." + o.Name + "." + address }
-
-// trusted reads the certificates of CA, for each connection. The library's own reader refuses the byte
-// order mark that Notepad may add.
-func (o *Options) trusted() (*x509.CertPool, error) {
-	text, err := os.ReadFile(o.CA)
-	if err != nil {
-		return nil, fmt.Errorf("--cluster-ca: %w", err)
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(bytes.TrimPrefix(text, []byte("\ufeff"))) {
-		return nil, fmt.Errorf("--cluster-ca: %s contains no PEM certificate", o.CA)
-	}
-	return pool, nil
-}
