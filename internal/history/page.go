@@ -78,7 +78,7 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	var err error
 	switch {
 	case h.archive == nil:
-	case !since && len(found) < p.N:
+	case !since && len(found) < p.N && len(fit(found, p.N)) == len(found):
 		older, err = h.archive.Before(ctx, min(before, oldest), p.N-len(found))
 		if errors.Is(err, ErrUnreachable) && (len(found) > 0 || p.Range == proto.Newest) {
 			err = nil // only an empty block of older messages claims that the history starts here

@@ -17,6 +17,10 @@ const lookTime = proto.QuerySeconds * time.Second
 // quickTime is how long one search may keep the next one waiting.
 const quickTime = 200 * time.Millisecond
 
+// slowWait is how long a slow search waits for its place. It leaves a second for the search itself.
+// Otherwise, each one in a long queue would begin just before its time ends, and run in vain.
+const slowWait = lookTime - quickTime - time.Second
+
 // errCostly ends a search that takes too long. Any client can cause that with a healthy file.
 var errCostly = errors.New("the search takes too long")
 
@@ -67,6 +71,7 @@ func (t turns) quickOrSlow(ctx context.Context, done func(), search func(context
 		if err := search(ctx); err == nil || ctx.Err() == nil {
 			return err
 		}
+	case <-time.After(slowWait):
 	case <-ctx.Done():
 	}
 	return errCostly

@@ -436,3 +436,30 @@ func TestSearchForALongWord(t *testing.T) {
 		}
 	})
 }
+
+// In a long queue, each search would begin just before its time ends, and none would finish.
+func TestSlowSearchDoesNotBeginTooLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{})
+		defer m.h.AllTurns()()
+		ctx, cancel := context.WithTimeout(t.Context(), proto.QuerySeconds*time.Second-time.Second/2)
+		defer cancel()
+		err := m.h.QuickOrSlow(ctx, func() {}, func(ctx context.Context) error {
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		if err == nil || ctx.Err() != nil {
+			t.Errorf("it has waited into its last half second: %v", err)
+		}
+	})
+}
+
+// Rules: X-6
+func TestFullBlockNeedsNoArchive(t *testing.T) {
+	h := history.New(&brittle{func() error { return errors.New("it was asked") }}, 1000, 0, slog.New(slog.DiscardHandler))
+	h.Start(100)
+	h.Record(proto.Stamp{ID: 100}, bytes.Repeat([]byte("msg a "+strings.Repeat("x", 16000)+"\n"), 100), 100)
+	if _, err := h.Page(t.Context(), nil, proto.Page{N: 1000}, h.Newest()); err != nil {
+		t.Error(err)
+	}
+}
