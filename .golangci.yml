@@ -137,7 +137,7 @@ linters:
         cluster-is-a-room-of-many:
           list-mode: strict
           files: ["${base-path}/internal/cluster/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/internal/hub$, parley/internal/history$, github.com/nats-io/nats.go, golang.org/x/sync/errgroup$, golang.org/x/sync/semaphore$, golang.org/x/sync/singleflight$]
+          allow: [$gostd, parley/proto$, parley/internal/hub$, parley/internal/history$, parley/internal/blocking$, github.com/nats-io/nats.go, golang.org/x/sync/errgroup$, golang.org/x/sync/semaphore$, golang.org/x/sync/singleflight$]
           deny:
             - {pkg: parley, desc: "a cluster is a hub of several servers: it has one and remembers what was said, and knows neither sessions nor connections"}
             - {pkg: github.com, desc: "NATS is the engine, there is nothing beside it"}
