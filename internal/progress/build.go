@@ -47,7 +47,7 @@ var failure = regexp.MustCompile(`^(\[ERROR\]|FAILURE|error\b|CMake Error|\S*\bl
 
 // First returns the first error of the compiler. Later ones often follow from it.
 func (e *BuildError) First() string {
-	const most = 12
+	const most, mostBytes = 12, 16 << 10
 	var lines []string
 	found := false
 	for line := range strings.Lines(ansi.Strip(e.Printed)) {
@@ -67,7 +67,7 @@ func (e *BuildError) First() string {
 		lines = lines[from:]
 	}
 	first := strings.TrimSpace(strings.Join(lines[:min(len(lines), most)], ""))
-	return e.warningFor(first) + first
+	return e.warningFor(first) + first[:min(len(first), mostBytes)]
 }
 
 var undefined = regexp.MustCompile(`undefined reference to .(\w+)`)

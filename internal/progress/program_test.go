@@ -163,3 +163,9 @@ func TestBuildLeavesNoOldClass(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstErrorIsShort(t *testing.T) {
+	if got := (&progress.BuildError{Printed: strings.Repeat("progress\r", 20_000)}).First(); len(got) > 16<<10 {
+		t.Errorf("it has %d bytes", len(got))
+	}
+}
