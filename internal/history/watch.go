@@ -108,7 +108,7 @@ func (l *Log) adviseRescue() bool {
 	if info, err := l.lock.file.Stat(); err != nil || !isUnlinked(info) {
 		return false
 	}
-	l.log.Warn("to keep the deleted history, copy it before you stop the server: what gzip or mv has copied may be damaged",
+	l.log.Warn("to keep the deleted history, copy it with cp -pL before you stop the server: what gzip or mv has copied may be damaged",
 		"file", l.opts.File, "copy_from", fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), l.lock.file.Fd()))
 	return true
 }
