@@ -103,6 +103,7 @@ func (k *Keys) sequence() string {
 		more := key == escape && (b == '[' || b == 'O') || key != escape && '0' <= b && b <= '?'
 		last := b == '~' || b < utf8.RuneSelf && unicode.IsLetter(rune(b))
 		if !more && !last {
+			k.skipIrregular(key, b)
 			break
 		}
 		_, _ = k.in.Discard(1) // it is buffered
@@ -111,6 +112,19 @@ func (k *Keys) sequence() string {
 		}
 	}
 	return ""
+}
+
+// skipIrregular discards the rest of a key that no editor knows, if next continues one. The Linux
+// console sends ESC [ [ A for F1. In rxvt, Shift and Ctrl replace the ~ at the end.
+func (k *Keys) skipIrregular(key string, next byte) {
+	const csi = escape + "["
+	rest, _ := k.in.Peek(k.in.Buffered()) // neither call fails for buffered bytes
+	switch {
+	case key == csi && next == '[' && len(rest) > 1 && 'A' <= rest[1] && rest[1] <= 'E':
+		_, _ = k.in.Discard(2)
+	case len(key) > len(csi) && strings.IndexByte("$^@", next) >= 0:
+		_, _ = k.in.Discard(1)
+	}
 }
 
 // Presses returns the keys of in without pastes, for a program in which each key is a command.

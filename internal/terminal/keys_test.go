@@ -40,6 +40,14 @@ func TestAltKeys(t *testing.T) {
 	}
 }
 
+// F1 of the Linux console, and Home with Shift, Ctrl or both in rxvt.
+func TestIrregularKeysTypeNothing(t *testing.T) {
+	const typed = "a\x1b[[Ab\x1b[7$c\x1b[7^d\x1b[7@e\x1b@"
+	if got, err := io.ReadAll(terminal.NewKeys(strings.NewReader(typed), terminal.OneLine)); string(got) != "abcde@" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestPresses(t *testing.T) {
 	var reads []io.Reader
 	for _, read := range []string{"h", "quad", "\x1b[200~", "q", "\x1b[201~", "\x1b", "\r", "aa\x03"} {
