@@ -111,6 +111,11 @@ func dial(ctx context.Context, opts *Options, firstID int64) (_ NATS, err error)
 	if err := n.check(); err != nil {
 		return nil, err
 	}
+	// A new connection does not try them: an old address may belong to another NATS by then.
+	if others := n.conn.DiscoveredServers(); len(others) > 0 && n.conn.ConnectedClusterName() != "" && !opts.dialed {
+		opts.Log.Warn("after a partition, this node tries only the address in --cluster: list all NATS servers there, unless it leads to all",
+			"advertised", strings.Join(others, ","))
+	}
 	for log, config := range []jetstream.StreamConfig{Names: namesConfig(opts, firstID), Messages: messagesConfig(opts, firstID)} {
 		if n.streams[log], err = n.stream(ctx, config); err != nil {
 			return nil, fmt.Errorf("the stream %s: %w", config.Name, err)

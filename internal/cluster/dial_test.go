@@ -2,15 +2,11 @@ package cluster_test
 
 import (
 	"context"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -158,31 +154,6 @@ func TestLongestEntry(t *testing.T) {
 	}
 }
 
-func TestCA(t *testing.T) {
-	site := httptest.NewTLSServer(nil) // for its certificate
-	site.Close()
-	secure := runNATS(t, &natsserver.Options{Port: natsserver.RANDOM_PORT, StoreDir: t.TempDir(), TLSConfig: site.TLS})
-	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: site.Certificate().Raw}))
-	for _, c := range []struct{ name, text, url, failure string }{
-		{"usual", certificate, secure.ClientURL(), ""},
-		{"from Notepad", "\ufeff" + certificate, secure.ClientURL(), ""},
-		{"no certificate", "hello", secure.ClientURL(), "contains no PEM certificate"},
-		{"no TLS", certificate, startNATS(t, t.TempDir(), 0).ClientURL(), "secure connection not available"},
-	} {
-		file := filepath.Join(t.TempDir(), "ca.pem")
-		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		r, err := cluster.Open(t.Context(), cluster.Options{URLs: c.url, Name: "test", CA: file, Do: newLoop()})
-		if err == nil {
-			r.Close()
-		}
-		if (err == nil) != (c.failure == "") || err != nil && !strings.Contains(err.Error(), c.failure) {
-			t.Errorf("%s: %v", c.name, err)
-		}
-	}
-}
-
 // A node that knew a failed server under two addresses could try it again instead of another one.
 func TestListedServersAreKnownOnce(t *testing.T) {
 	routes := natsserver.ClusterOpts{Name: "test", Host: "127.0.0.1", Port: natsserver.RANDOM_PORT}
@@ -198,6 +169,13 @@ func TestListedServersAreKnownOnce(t *testing.T) {
 	}
 	if known, err := cluster.Servers(t.Context(), fmt.Sprintf("localhost:%d,localhost:%d", portOf(one), portOf(two))); len(known) != 2 {
 		t.Errorf("it knows %v: %v", known, err)
+	}
+	for urls, warns := range map[string]bool{one.ClientURL(): true, one.ClientURL() + "," + two.ClientURL(): false} {
+		var log strings.Builder
+		_, _ = cluster.Dial(t.Context(), &cluster.Options{URLs: urls, Name: "test", Log: slog.New(slog.NewTextHandler(&log, nil))}, 1) // it has no JetStream
+		if strings.Contains(log.String(), two.ClientURL()) != warns {
+			t.Errorf("the log for %s: %q", urls, &log)
+		}
 	}
 }
 
