@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -83,9 +85,25 @@ func mountRisk(name string) string {
 	if isMounted(name) {
 		return "a crash leaves the newest messages in a -wal file outside this mount: mount its folder instead"
 	}
-	const fuse = 0x65735546 // FUSE_SUPER_MAGIC
-	if disk := new(syscall.Statfs_t); syscall.Statfs(name, disk) == nil && disk.Type == fuse {
+	if isOnFUSE(name) {
 		return "FUSE may hide the lock from other programs: open the file only through this mount"
 	}
 	return ""
+}
+
+func isOnFUSE(name string) bool {
+	const fuse = 0x65735546
+	return isOn(name, fuse)
+}
+
+func isOnNetwork(name string) bool {
+	const nfs, cifs, smb2 = 0x6969, 0xff534d42, 0xfe534d42
+	return isOn(name, nfs, cifs, smb2)
+}
+
+// isOn reports whether a file, or the folder for a missing one, has one of these types of statfs(2).
+func isOn(name string, types ...uint32) bool {
+	var disk syscall.Statfs_t
+	known := syscall.Statfs(name, &disk) == nil || syscall.Statfs(filepath.Dir(name), &disk) == nil
+	return known && slices.Contains(types, uint32(disk.Type))
 }

@@ -14,6 +14,14 @@ import (
 // ErrInUse means that another server uses the history file.
 var ErrInUse = errors.New("another server uses it")
 
+// All programs that use a file share its -shm file as memory, which a network cannot keep consistent.
+// NFS and SMB also turn our [lock] into one that excludes SQLite's.
+var (
+	errNetwork   = errors.New("it is on a network drive, where SQLite cannot change it safely: put it on a local disk")
+	errElsewhere = errors.New("it has a -wal file, so a server on another machine or mount may use it: run this command there. " +
+		"If none runs, copy both files to a local disk")
+)
+
 // lock keeps other servers off a file: two would give IDs twice, and by two names of one
 // file they would destroy it. It goes by the file, whatever its name, and ends with the
 // program, however that ends. Commands that only read do not take it.
@@ -36,6 +44,9 @@ const lockByName = runtime.GOOS != "linux"
 // files next to it.
 func newLock(name string) (*lock, error) {
 	const private = 0o600
+	if isOnNetwork(name) {
+		return nil, errNetwork
+	}
 	if isHeld(name, "-wal") {
 		return nil, ErrInUse
 	}
@@ -105,8 +116,11 @@ func isHeld(name, part string) bool {
 }
 
 // checkName returns an error if a server uses a file without the log of changes next to this name,
-// or that log without the file. SQLite would miss changes, or mix those of two files.
+// or that log without the file. SQLite would miss changes, or mix those of two files. See also [errElsewhere].
 func checkName(name string) (err error) {
+	if mayBeServedElsewhere(name) {
+		return errElsewhere
+	}
 	// A server that starts or stops holds only one of the locks for a moment.
 	for until := time.Now().Add(time.Second / 2); ; time.Sleep(10 * time.Millisecond) {
 		if err = compareLocks(name); err == nil || time.Now().After(until) {
@@ -123,6 +137,12 @@ func compareLocks(name string) error {
 		return errors.New("it was moved or replaced while a server uses it: stop that server first")
 	}
 	return nil
+}
+
+// mayBeServedElsewhere reports whether a server may use a file without sharing memory with this program.
+func mayBeServedElsewhere(name string) bool {
+	name, err := realName(name)
+	return err == nil && hasLog(name) && (isOnNetwork(name) || isOnFUSE(name) && !isHeld(name, ""))
 }
 
 // realName is the name of a file without links.
