@@ -215,6 +215,20 @@ func TestSandboxIsLocalhost(t *testing.T) {
 	}
 }
 
+// The kernel removes a mount if its folder vanishes, as on a network drive that reconnects.
+func TestSandboxIsNotMountedInTheResults(t *testing.T) {
+	class, results := t.TempDir(), t.TempDir()
+	submission(t, class+"/alice", "sum-client", "true; exit 42")
+	go func() {
+		for tick := time.Tick(time.Millisecond); t.Context().Err() == nil; <-tick {
+			os.Remove(results + "/alice/sum-client/disk")
+		}
+	}()
+	if got := gradesOf(t, class, "--results", results)["alice"]; !strings.Contains(got["remarks"], "exit status 42") {
+		t.Error(got)
+	}
+}
+
 // The grader must recognise that in the report of the real checker.
 func TestClientOutOfTimeIsLate(t *testing.T) {
 	class, settings := t.TempDir(), filepath.Join(t.TempDir(), "course.toml")

@@ -311,7 +311,7 @@ func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err erro
 		return done.Outcome, nil
 	}
 	outcome, err = o.attempt(ctx, job, o.machine.RLocker())
-	if outcome.Late && o.Jobs > 1 { // the others may have taken the time that it needs to compile
+	if (outcome.Late || outcome.SlowBuild) && o.Jobs > 1 { // the others may have taken the time that it needs to compile
 		outcome, err = o.attempt(ctx, job, o.machine)
 	}
 	if err != nil {
@@ -343,6 +343,16 @@ func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Out
 	}
 	if err := prepare(job.Work); err != nil {
 		return Outcome{}, err
+	}
+	if job.Sandbox { // the results may be on a network drive, and lose their mounts when that reconnects
+		mount, err := os.MkdirTemp("", "parley-grade-")
+		if err != nil {
+			return Outcome{}, err
+		}
+		defer func() { _ = os.Remove(mount) }()
+		if job.Mount, err = filepath.Abs(mount); err != nil { // the judge changes its folder
+			return Outcome{}, err
+		}
 	}
 	return o.judge(ctx, job)
 }

@@ -29,7 +29,8 @@ import (
 // separate process. In a sandbox, no process of the submission outlives it.
 type Job struct {
 	Submission   string         // its folder; the judge works with a copy
-	Work         string         // the folder for the report and for the copy
+	Work         string         // the folder for the report, and for the copy without a sandbox
+	Mount        string         // an empty folder, where a sandbox mounts its disk
 	Part         conform.Target // empty only tests the sandbox
 	Program      course.Program
 	Port, Step   int
@@ -42,10 +43,11 @@ type Job struct {
 
 // Outcome is what a judge has found out besides the report.
 type Outcome struct {
-	Problem   string   `json:"problem,omitempty"`   // why there is no grade
-	Incidents []string `json:"incidents,omitempty"` // what may have cost points, such as a limit
-	Printed   string   `json:"printed,omitempty"`   // a part of the output of a build or a program that failed
-	Late      bool     `json:"late,omitempty"`      // a client has not started in time after a rehearsal, or not finished
+	Problem   string   `json:"problem,omitempty"`    // why there is no grade
+	Incidents []string `json:"incidents,omitempty"`  // what may have cost points, such as a limit
+	Printed   string   `json:"printed,omitempty"`    // a part of the output of a build or a program that failed
+	Late      bool     `json:"late,omitempty"`       // a client has not started in time after a rehearsal, or not finished
+	SlowBuild bool     `json:"slow_build,omitempty"` // the build has not ended in time
 }
 
 // Checker runs parley with these arguments, which begin with "check". It passes the command
@@ -99,7 +101,7 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 	if j.Program.Build != "" {
 		j.Program.Clean(box.home, j.Part)
 		if err := j.run(ctx, box, j.Program.Build, &output); err != nil {
-			return Outcome{Problem: "the build failed: " + err.Error(), Printed: ansi.Strip(output.String())}
+			return Outcome{Problem: "the build failed: " + err.Error(), Printed: ansi.Strip(output.String()), SlowBuild: errors.Is(err, errNotEnded)}
 		}
 	}
 	o = j.check(ctx, box, check)
@@ -212,6 +214,8 @@ func (j *Job) usesPort() bool { return isServer(j.Part) || !strings.Contains(j.P
 
 func isServer(part conform.Target) bool { return part == conform.Server || part == conform.SumServer }
 
+var errNotEnded = errors.New("has not ended")
+
 // run runs a command line in the submission's folder, within the time for a build.
 func (j *Job) run(ctx context.Context, box *box, line string, output io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, j.Limits.Build)
@@ -225,7 +229,7 @@ func (j *Job) run(ctx context.Context, box *box, line string, output io.Writer) 
 	if errors.Is(err, exec.ErrWaitDelay) {
 		err = nil
 	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("%s has not ended after %v", line, j.Limits.Build)
+		err = fmt.Errorf("%s %w after %v", line, errNotEnded, j.Limits.Build)
 	}
 	return err
 }
@@ -271,7 +275,7 @@ type box struct {
 
 // open prepares an empty box.
 func open(ctx context.Context, j *Job) (*box, error) {
-	disk := filepath.Join(j.Work, diskFolder)
+	disk := cmp.Or(j.Mount, filepath.Join(j.Work, diskFolder))
 	b := &box{home: filepath.Join(disk, "home"), sandboxed: j.Sandbox, read: j.Read, processes: j.Limits.Processes}
 	if err := os.MkdirAll(disk, 0o755); err != nil {
 		return nil, err

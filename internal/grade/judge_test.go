@@ -132,6 +132,17 @@ func TestOldClassesAreNotGraded(t *testing.T) {
 	}
 }
 
+func TestSlowBuild(t *testing.T) {
+	for build, limit := range map[string]time.Duration{"sleep 60": time.Millisecond, "false": time.Hour} {
+		opts, _ := options(t)
+		opts.Course.Limits.Build = limit
+		submit(t, opts.Folder+"/alice", "project.toml", runs+"build = '"+build+"'")
+		if class, err := grade.Run(t.Context(), opts); err != nil || class.Students[0].Grades[0].SlowBuild != (build != "false") {
+			t.Errorf("%s: %+v, %v", build, class, err)
+		}
+	}
+}
+
 // Build tools leave a daemon, which may keep their output open.
 func TestBuildLeavesAProcess(t *testing.T) {
 	opts, _ := options(t)
@@ -242,6 +253,7 @@ func TestLateClientIsJudgedAlone(t *testing.T) {
 		script := `echo '{"late": true}'`
 		switch judges.Add(1) {
 		case 1:
+			script = `echo '{"slow_build": true}'`
 			<-both
 		case 2:
 			close(both)

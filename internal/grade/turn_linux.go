@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -31,9 +32,14 @@ func (o *Options) claimPort(ctx context.Context, port int) (release func(), err 
 // the program, and its failures would become the grade.
 func (o *Options) claimWork(ctx context.Context, work string) (release func(), err error) {
 	_ = os.MkdirAll(work, 0o755)
-	folder, _ := os.Open(work) // the job reports both errors
-	release = func() { _ = folder.Close() }
-	err = o.awaitTurn(ctx, work, unix.EWOULDBLOCK, func() error { return unix.Flock(int(folder.Fd()), unix.LOCK_EX|unix.LOCK_NB) })
+	// NFS and SMB tell other machines only of a lock on a regular file that is open for writing.
+	name := filepath.Join(work, ".lock")
+	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
+	if err != nil {
+		file, _ = os.Open(name) // it may belong to another user; the job reports a wrong folder
+	}
+	release = func() { _ = file.Close() }
+	err = o.awaitTurn(ctx, work, unix.EWOULDBLOCK, func() error { return unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) })
 	if errors.Is(err, errClaimed) {
 		release()
 		return nil, err

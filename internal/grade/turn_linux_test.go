@@ -2,9 +2,12 @@ package grade_test
 
 import (
 	"context"
+	"errors"
+	"os"
 	"os/exec"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"parley/internal/conform"
@@ -28,6 +31,11 @@ func TestRunsShareTheirResults(t *testing.T) {
 	}
 	var other sync.WaitGroup
 	first.Judge = func(ctx context.Context) *exec.Cmd {
+		file, _ := os.Open(first.Results + "/alice/client/.lock")
+		defer file.Close()
+		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
+			t.Errorf("no regular file is locked, so NFS tells no other machine: %v", err)
+		}
 		other.Go(func() { run(second) })
 		if got := <-news; !strings.Contains(got, "waiting for "+second.Results) {
 			t.Errorf("the second run says %q", got)
