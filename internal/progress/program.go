@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -146,9 +147,14 @@ func (p *Program) client(_ context.Context, command []string, opts *conform.Opti
 
 // exists checks that a command can be started.
 func (p *Program) exists(command []string) error {
-	_, err := exec.LookPath(command[0])
-	if err == nil || filepath.Base(command[0]) != command[0] {
-		return nil // a path is relative to the project, and its error will say enough
+	if filepath.Base(command[0]) != command[0] { // a path is relative to the project
+		if _, err := exec.LookPath(p.Folder + "/" + command[0]); errors.Is(err, fs.ErrPermission) {
+			return fmt.Errorf("%s is not executable: run chmod +x %[1]s", command[0])
+		}
+		return nil // any other error will say enough
+	}
+	if _, err := exec.LookPath(command[0]); err == nil {
+		return nil
 	}
 	for _, tool := range []struct{ name, install string }{
 		{"python", "Python 3 from https://www.python.org"},

@@ -130,6 +130,17 @@ func TestCancelledBuildMayTidyUp(t *testing.T) {
 	must(t, err)
 }
 
+// A zip file or Windows drops the permission.
+func TestScriptIsNotExecutable(t *testing.T) {
+	for _, command := range []course.Program{{Build: "./gradlew", Run: "true {port}"}, {Run: "./gradlew {port}"}} {
+		p := &progress.Program{Part: conform.SumServer, Folder: t.TempDir(), Course: course.Default(), Command: command}
+		write(t, filepath.Join(p.Folder, "gradlew"), "#!/bin/sh")
+		if _, err := p.Assess(t.Context(), 0); err == nil || !strings.Contains(err.Error(), "chmod +x ./gradlew") {
+			t.Errorf("%v: %v", command, err)
+		}
+	}
+}
+
 func TestTimeLimits(t *testing.T) {
 	c := course.Default()
 	c.Limits.Build, c.Limits.Time = time.Millisecond, 2*time.Millisecond
