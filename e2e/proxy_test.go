@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -173,5 +174,17 @@ func TestCaddyEndsUnfinishedRequests(t *testing.T) {
 		if _, err := io.ReadAll(c.conn); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("connection %d is still open", i+1)
 		}
+	}
+}
+
+// Its timeout for headers holds only for HTTP/1.1.
+func TestCaddyOffersOnlyHTTP1(t *testing.T) {
+	transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{ServerName: publicName, InsecureSkipVerify: true}}
+	defer transport.CloseIdleConnections()
+	answer, err := (&http.Client{Transport: transport}).Get("https://127.0.0.1:" + behind(t, "caddy").https)
+	must(t, err)
+	defer answer.Body.Close()
+	if others := answer.Header.Get("Alt-Svc"); answer.ProtoMajor != 1 || others != "" {
+		t.Errorf("it uses %s, and offers %q", answer.Proto, others)
 	}
 }
