@@ -119,7 +119,7 @@ func TestProxyChangesHost(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := behind(t, name, change...)
-			tb, setting := s.open(), "--web-origin "+publicName+":"+s.https
+			tb, setting := s.open(), "--web-origin https://"+publicName+":"+s.https
 			tb.wait(`document.querySelector("#status-text").innerText.endsWith(` + quote(setting) + `)`)
 			s.log.await(t, setting)
 			s.stop()

@@ -105,7 +105,11 @@ func (o Origin) HasName(requested string) bool {
 func (h *handler) ownHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !h.isOwn(r) {
-			h.refuse(w, "Host", r.Host)
+			allow := r.Host
+			if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" { // a lie changes only the advice
+				allow = "https://" + allow
+			}
+			h.refuse(w, "Host", r.Host, allow)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -158,7 +162,7 @@ func (h *handler) ownOrigin(w http.ResponseWriter, r *http.Request) bool {
 			return true
 		}
 	}
-	h.refuse(w, "Origin", given)
+	h.refuse(w, "Origin", given, strings.TrimPrefix(given, "http://"))
 	return false
 }
 
@@ -166,12 +170,13 @@ func (h *handler) isConfigured(u *url.URL) bool {
 	return slices.ContainsFunc(h.Origins, func(o Origin) bool { return o.is(u) })
 }
 
-// refuse answers a request whose Host or Origin is not ours, and says which setting
-// would allow it.
-func (h *handler) refuse(w http.ResponseWriter, header, value string) {
-	allow, err := allowing(value)
+// refuse answers a request whose Host or Origin is not ours, and advises allow for --web-origin
+// if that is valid.
+func (h *handler) refuse(w http.ResponseWriter, header, value, allow string) {
 	text := "This server refuses the " + header + " of this request: no setting can allow it.\n"
-	if err == nil {
+	if _, err := ParseOrigin(allow); err != nil {
+		allow = ""
+	} else {
 		text = fmt.Sprintf("This server does not know %s as its own, so it refuses pages from there.\n"+
 			"If it is yours, start the server with\n\n    parley serve --web-origin %s\n", allow, allow)
 	}
@@ -179,16 +184,4 @@ func (h *handler) refuse(w http.ResponseWriter, header, value string) {
 		h.Refused(header, value, allow)
 	}
 	http.Error(w, text, http.StatusForbidden)
-}
-
-// allowing returns the value of --web-origin that allows a Host or an Origin.
-func allowing(value string) (string, error) {
-	_, err := ParseOrigin(value)
-	if err != nil {
-		return "", err
-	}
-	if _, host, ok := strings.Cut(value, "://"); ok {
-		value = host
-	}
-	return value, nil
 }

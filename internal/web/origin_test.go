@@ -117,12 +117,12 @@ func TestForeignOrigin(t *testing.T) {
 		"https://chat.example":      "*",
 		"http://CHAT.example":       "*",
 		"https://chat.example:443":  "*",
-		"https://chat.example:8080": "chat.example:8080",
+		"https://chat.example:8080": "https://chat.example:8080",
 		"https://safe.example":      "*",
 		"http://safe.example":       "safe.example",
 		"https://port.example:8443": "*",
-		"https://port.example":      "port.example",
-		"https://evil.example":      "evil.example",
+		"https://port.example":      "https://port.example",
+		"https://evil.example":      "https://evil.example",
 		"http://localhost:1":        "localhost:1",
 		"null":                      "",
 
@@ -238,6 +238,21 @@ func TestPlainPageIsForeignOverTLS(t *testing.T) {
 		r.Header = origins(origin)
 		if web.New(web.Options{}).ServeHTTP(w, r); (w.Code == http.StatusForbidden) != refused {
 			t.Errorf("%s: status %d", origin, w.Code)
+		}
+	}
+}
+
+// Without the scheme, the advised value would also admit a forged page at http://.
+//
+// Rules: P-91
+func TestAdviceKeepsHTTPS(t *testing.T) {
+	proxied, foreign := httptest.NewRequest(http.MethodGet, "http://chat.example/", nil), httptest.NewRequest(http.MethodGet, "http://localhost/ws", nil)
+	proxied.Header.Set("X-Forwarded-Proto", "https")
+	foreign.Header.Set("Origin", "https://chat.example")
+	for _, r := range []*http.Request{httptest.NewRequest(http.MethodGet, "https://chat.example/", nil), proxied, foreign} {
+		w := httptest.NewRecorder()
+		if web.New(web.Options{}).ServeHTTP(w, r); !strings.Contains(w.Body.String(), "--web-origin https://chat.example\n") {
+			t.Errorf("%s: %s", r.URL, w.Body)
 		}
 	}
 }
