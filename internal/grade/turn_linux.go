@@ -32,19 +32,24 @@ func (o *Options) claimPort(ctx context.Context, port int) (release func(), err 
 // the program, and its failures would become the grade.
 func (o *Options) claimWork(ctx context.Context, work string) (release func(), err error) {
 	_ = os.MkdirAll(work, 0o755)
-	// NFS and SMB tell other machines only of a lock on a regular file that is open for writing.
-	name := filepath.Join(work, ".lock")
-	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
+	folder, _ := os.Open(work) // the job reports both errors
+	// Other machines see only the lock of a regular file. That needs the right to write, which another user may lack.
+	file, _ := os.OpenFile(filepath.Join(work, ".lock"), os.O_RDWR|os.O_CREATE, 0o666)
+	release = func() { _, _ = file.Close(), folder.Close() }
+	err = o.awaitTurn(ctx, work, errClaimed, func() error {
+		for _, f := range []*os.File{folder, file} {
+			err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+			if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, unix.EACCES) { // the latter on SMB
+				return errClaimed
+			}
+		}
+		return nil // also on a file system without locks
+	})
 	if err != nil {
-		file, _ = os.Open(name) // it may belong to another user; the job reports a wrong folder
-	}
-	release = func() { _ = file.Close() }
-	err = o.awaitTurn(ctx, work, unix.EWOULDBLOCK, func() error { return unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) })
-	if errors.Is(err, errClaimed) {
 		release()
 		return nil, err
 	}
-	return release, nil // also on a file system without locks
+	return release, nil
 }
 
 // awaitTurn calls try until it does not return busy, and returns its error. It gives up with [errClaimed].

@@ -36,6 +36,7 @@ func TestRunsShareTheirResults(t *testing.T) {
 		if err := syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
 			t.Errorf("no regular file is locked, so NFS tells no other machine: %v", err)
 		}
+		os.Remove(file.Name()) // as for a user who may not open it
 		other.Go(func() { run(second) })
 		if got := <-news; !strings.Contains(got, "waiting for "+second.Results) {
 			t.Errorf("the second run says %q", got)
