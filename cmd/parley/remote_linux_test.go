@@ -33,6 +33,8 @@ func TestHistoryOnAnotherMachine(t *testing.T) {
 		{unix.CIFS_SUPER_MAGIC, "history restore --from " + idle, used, "network drive"},
 		{unix.NFS_SUPER_MAGIC, "history export", idle + ".live", "another machine"},
 		{unix.NFS_SUPER_MAGIC, "history backup --to " + idle + ".copy", idle, ""},
+		{unix.NFS_SUPER_MAGIC, "history backup --to " + used, idle, "in use"},
+		{unix.FUSE_SUPER_MAGIC, "history restore --from " + used, idle, "another machine"},
 		{unix.FUSE_SUPER_MAGIC, "history erase --user a", used, "another machine"},
 		{unix.FUSE_SUPER_MAGIC, "history erase --user a", idle, ""},
 		{unix.FUSE_SUPER_MAGIC, "history erase --user a", idle + ".live", ""},
@@ -48,5 +50,17 @@ func TestHistoryOnAnotherMachine(t *testing.T) {
 	}
 	if _, err := os.Stat(idle + ".new"); err == nil {
 		t.Error("the refused server has left a file")
+	}
+}
+
+// SMB has its own error for a lock that is taken.
+func TestGraderWaitsOnSMB(t *testing.T) {
+	traceable(t) // with its link, the judge would be the test program
+	class := t.TempDir()
+	submission(t, class+"/alice", "sum-client", "true {port}")
+	out, err := exec.CommandContext(t.Context(), "strace", "-f", "-b", "execve", "-o", os.DevNull, "-e", "inject=flock:error=EACCES:when=1",
+		"parley", "grade", class, "--results", t.TempDir(), "--no-sandbox").CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "waiting for") {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

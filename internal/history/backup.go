@@ -48,13 +48,16 @@ func backup(ctx context.Context, name, to, ending string) (messages int64, err e
 
 // isInUse reports whether a server may use a file, or its log has changes. A mere reader leaves an empty log.
 func isInUse(name string) bool {
-	return hasLog(name) && (lockByName || logSize(name) > 0 || isHeld(name, ""))
+	return hasLog(name) && (lockByName || logSize(name) > 0 || isHeld(name, "") || mayBeServedElsewhere(name))
 }
 
 // Restore replaces a history file by the contents of a backup, and returns the number of
 // messages. The file may be missing or damaged, but no server may use it ([ErrInUse]). It keeps
 // its owner and rights. Clients learn that messages from before now may be missing.
 func Restore(ctx context.Context, name, from string, now time.Time) (messages int64, err error) {
+	if mayBeServedElsewhere(from) {
+		return 0, fmt.Errorf("cannot restore %s: %w", from, errElsewhere)
+	}
 	_, missing := os.Stat(name)
 	l, err := newLock(name)
 	if errors.Is(err, ErrInUse) {
