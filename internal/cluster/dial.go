@@ -111,7 +111,7 @@ func dial(ctx context.Context, opts *Options, firstID int64) (_ NATS, err error)
 	if err := n.check(); err != nil {
 		return nil, err
 	}
-	// A new connection does not try them: an old address may belong to another NATS by then.
+	// A later dial does not try advertised servers: an old address may belong to another NATS by then.
 	if others := n.conn.DiscoveredServers(); len(others) > 0 && n.conn.ConnectedClusterName() != "" && !opts.dialed {
 		opts.Log.Warn("after a partition, this node tries only the address in --cluster: list all NATS servers there, unless it leads to all",
 			"advertised", strings.Join(others, ","))
