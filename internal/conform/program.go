@@ -138,10 +138,13 @@ func (h *host) stop() {
 	}
 }
 
+// LateListen begins the message for a started server that still runs, but has not listened in time.
+const LateListen = "the program did not listen"
+
 const (
-	// ListenTime is how long a started server may take until it accepts connections. Build
+	// listenTime is how long a started server may take until it accepts connections. Build
 	// tools are slow.
-	ListenTime = time.Minute
+	listenTime = time.Minute
 	// elsewhereTime is how long it may listen only at another address.
 	elsewhereTime = 3 * time.Second
 )
@@ -175,8 +178,8 @@ func (h *host) missing(address string) *AbsentError {
 		other := h.program.Elsewhere()
 		why = fmt.Sprintf("the program listens on %s, not on %s; let it use the address that it is given", other, address)
 		orElse = ", or write " + other + " before --"
-	case took > ListenTime:
-		why = fmt.Sprintf("the program did not listen on %s within %v", address, ListenTime)
+	case took > listenTime:
+		why = fmt.Sprintf("%s on %s within %v", LateListen, address, listenTime)
 		orElse = "; if it uses another address, write that before --"
 	default:
 		return nil

@@ -46,7 +46,7 @@ type Outcome struct {
 	Problem   string   `json:"problem,omitempty"`    // why there is no grade
 	Incidents []string `json:"incidents,omitempty"`  // what may have cost points, such as a limit
 	Printed   string   `json:"printed,omitempty"`    // a part of the output of a build or a program that failed
-	Late      bool     `json:"late,omitempty"`       // a client has not started in time after a rehearsal, or not finished
+	Late      bool     `json:"late,omitempty"`       // the program has not started in time, or a client has not finished
 	SlowBuild bool     `json:"slow_build,omitempty"` // the build has not ended in time
 }
 
@@ -110,7 +110,11 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 		o = j.check(ctx, box, check)
 		o.Late = j.startsLate()
 	}
-	o.Late = o.Late || !isServer(j.Part) && strings.HasPrefix(j.graded().Problem, conform.OutOfTime) // each check starts it
+	if isServer(j.Part) {
+		o.Late = strings.HasPrefix(o.Problem, conform.LateListen)
+	} else if strings.HasPrefix(j.graded().Problem, conform.OutOfTime) {
+		o.Late = true // each check starts it
+	}
 	why := j.whyNoAnswers()
 	if o.Problem != "" || why == "" {
 		return o

@@ -132,6 +132,25 @@ func TestOldClassesAreNotGraded(t *testing.T) {
 	}
 }
 
+func TestServerCompilesAtItsStart(t *testing.T) {
+	for problem, late := range map[string]bool{
+		conform.LateListen + " on 127.0.0.1:1300 within 1m0s":    true,
+		"the program ended before it listened on 127.0.0.1:1300": false,
+	} {
+		job, _ := json.Marshal(grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Server})
+		t.Chdir(t.TempDir()) // the judge changes it
+		rest, end := io.Pipe()
+		var outcome bytes.Buffer
+		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(job), rest), &outcome, func(context.Context, []string, func([]string) []string) (string, error) {
+			return "", errors.New(problem)
+		})
+		end.Close()
+		if err != nil || strings.Contains(outcome.String(), `"late":true`) != late {
+			t.Errorf("%s, %v", &outcome, err)
+		}
+	}
+}
+
 func TestSlowBuild(t *testing.T) {
 	for build, limit := range map[string]time.Duration{"sleep 60": time.Millisecond, "false": time.Hour} {
 		opts, _ := options(t)
