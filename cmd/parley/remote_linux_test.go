@@ -35,6 +35,8 @@ func TestHistoryOnAnotherMachine(t *testing.T) {
 		{unix.NFS_SUPER_MAGIC, "history backup --to " + idle + ".copy", idle, ""},
 		{unix.NFS_SUPER_MAGIC, "history backup --to " + used, idle, "in use"},
 		{unix.FUSE_SUPER_MAGIC, "history restore --from " + used, idle, "another machine"},
+		{unix.FUSE_SUPER_MAGIC, "history restore --from " + idle, used, "move both files away"},
+		{unix.FUSE_SUPER_MAGIC, "history restore --from " + idle, idle + ".live", "stop the server"},
 		{unix.FUSE_SUPER_MAGIC, "history erase --user a", used, "another machine"},
 		{unix.FUSE_SUPER_MAGIC, "history erase --user a", idle, ""},
 		{unix.FUSE_SUPER_MAGIC, "history erase --user a", idle + ".live", ""},

@@ -58,6 +58,9 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 	if mayBeServedElsewhere(from) {
 		return 0, fmt.Errorf("cannot restore %s: %w", from, errElsewhere)
 	}
+	if isOnFUSE(name) && mayBeServedElsewhere(name) {
+		return 0, fmt.Errorf("history file %s: %w: stop it first. If none runs, move both files away", name, errHasLog)
+	}
 	_, missing := os.Stat(name)
 	l, err := newLock(name)
 	if errors.Is(err, ErrInUse) {

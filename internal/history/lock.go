@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,8 +19,8 @@ var ErrInUse = errors.New("another server uses it")
 // NFS and SMB also turn our [lock] into one that excludes SQLite's.
 var (
 	errNetwork   = errors.New("it is on a network drive, where SQLite cannot change it safely: put it on a local disk")
-	errElsewhere = errors.New("it has a -wal file, so a server on another machine or mount may use it: run this command there. " +
-		"If none runs, copy both files to a local disk")
+	errHasLog    = errors.New("it has a -wal file, so a server on another machine or mount may use it")
+	errElsewhere = fmt.Errorf("%w: run this command there. If none runs, copy both files to a local disk", errHasLog)
 )
 
 // lock keeps other servers off a file: two would give IDs twice, and by two names of one
