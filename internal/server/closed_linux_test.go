@@ -2,7 +2,9 @@ package server_test
 
 import (
 	"bufio"
+	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -191,6 +193,47 @@ func TestUnreadOutputKeepsAPlace(t *testing.T) {
 	}
 	srv.Close()
 	lastWords(t, conns[0], rest)
+}
+
+// A container loses its network when the program exits, so a stop cannot leave output to the kernel.
+//
+// Rules: P-73
+func TestStopWaitsForTheKernel(t *testing.T) {
+	for service, resumes := range map[string]bool{"chat": true, "tls": false} {
+		t.Run(service, func(t *testing.T) {
+			t.Parallel()
+			opts := options()
+			opts.Admin, opts.PeerTimeout = "127.0.0.1:0", time.Hour
+			overTLS(t, &opts)
+			srv, addrs := start(t, opts)
+			slow, text := dialNarrow(t, addrs[service]), strings.Repeat("x", 16000)
+			if service == "tls" {
+				slow = tls.Client(slow, &tls.Config{InsecureSkipVerify: true})
+			}
+			io.WriteString(slow, "help\n")
+			bufio.NewReader(slow).ReadString('\n')
+			join(t, addrs["chat"]).expect("msg "+text, "msgok 1")
+
+			admin := dial(t, addrs["admin"])
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			defer cancel()
+			stopped := make(chan error, 1)
+			go func() { stopped <- srv.Shutdown(ctx) }()
+			io.Copy(io.Discard, admin) // it ends after all sessions, and another server can start
+
+			var want error
+			if resumes {
+				io.WriteString(slow, "help\n") // a closed socket would answer with a reset
+				lastWords(t, slow, "msg Anonymous2 "+text+"\n")
+			} else {
+				cancel()
+				want = context.Canceled
+			}
+			if err := <-stopped; !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		})
+	}
 }
 
 // A banned address still gets the page and a WebSocket. Its unread output must not keep others out.

@@ -106,6 +106,8 @@ type Server struct {
 	accepting     context.Context //nolint:containedctx // the lifetime of the server
 	stopAccepting context.CancelFunc
 
+	lastTails lastTails
+
 	open    sync.WaitGroup // sessions
 	running sync.WaitGroup // goroutines outside the loop: guests, and work that may wait
 }
@@ -373,8 +375,14 @@ const partTime = 3 * time.Second
 // further line, sends all output, and then ends the streams. If ctx ends first,
 // Shutdown disconnects the rest and returns the error of ctx.
 func (s *Server) Shutdown(ctx context.Context) error {
-	defer s.closeServices(nil) // the administrator can watch the stop to its end
-	defer s.closeRoom(ctx)
+	err := s.drain(ctx)
+	s.closeRoom(ctx)
+	s.closeServices(nil) // the administrator could watch so far; now another server can start
+	return cmp.Or(err, s.lastTails.flush(ctx))
+}
+
+// drain ends all sessions, and waits for them.
+func (s *Server) drain(ctx context.Context) error {
 	s.mu.Lock()
 	s.stopAccepting()
 	s.mu.Unlock()

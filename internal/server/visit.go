@@ -1,7 +1,10 @@
 package server
 
 import (
+	"cmp"
+	"context"
 	"net/netip"
+	"sync"
 	"time"
 
 	"parley/internal/loop"
@@ -183,6 +186,10 @@ func (s *Server) withTail(p *wire.Patient, at place) *wire.Patient {
 
 // followTail counts a connection that is about to be closed, until the kernel has sent its output.
 func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
+	if g == s.gate && s.accepting.Err() != nil {
+		s.lastTails.add(fd)
+		return
+	}
 	tail := wire.TailOf(fd)
 	if tail == nil {
 		wire.Abandon(fd, s.peerTimeout)
@@ -195,7 +202,7 @@ func (s *Server) followTail(g *gate, ip netip.Addr, fd uintptr) {
 		at = nil
 	}
 	if at == nil {
-		if s.accepting.Err() == nil { // a stop leaves all tails to the kernel
+		if s.accepting.Err() == nil { // a stop leaves other tails to the kernel
 			tail.Drop()
 		}
 		tail.Close()
@@ -227,4 +234,32 @@ func (v *visit) end(of peer) {
 		s.stats.Ended[of.Reason()].Add(1)
 	}
 	s.open.Done()
+}
+
+// lastTails are those of the sessions that end during a stop. A container or a machine may lose its
+// network as soon as the program exits, so the stop waits for them (P-73).
+type lastTails struct {
+	mu  sync.Mutex
+	all []*wire.Tail
+}
+
+func (l *lastTails) add(fd uintptr) {
+	if tail := wire.WholeTailOf(fd); tail != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.all = append(l.all, tail)
+	}
+}
+
+// flush closes each tail when it has arrived. If ctx ends first, the kernel takes over.
+func (l *lastTails) flush(ctx context.Context) (err error) {
+	l.mu.Lock()
+	all := l.all
+	l.all = nil
+	l.mu.Unlock()
+	for _, tail := range all {
+		err = cmp.Or(err, tail.Flush(ctx))
+		tail.Close()
+	}
+	return err
 }

@@ -17,11 +17,24 @@ func TailOf(fd uintptr) *Tail {
 	if notSent(int(fd)) == 0 {
 		return nil
 	}
+	return newTail(fd, unix.SHUT_RDWR)
+}
+
+// WholeTailOf is [TailOf] for [Tail.Flush]. Any output in flight counts, and further input
+// causes no reset until [Tail.Close].
+func WholeTailOf(fd uintptr) *Tail {
+	if !isArriving(int(fd)) {
+		return nil
+	}
+	return newTail(fd, unix.SHUT_WR)
+}
+
+func newTail(fd uintptr, shut int) *Tail {
 	own, err := unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
 		return nil // the kernel takes over
 	}
-	_ = unix.Shutdown(own, unix.SHUT_RDWR) // fails if the connection has just broken
+	_ = unix.Shutdown(own, shut) // fails if the connection has just broken
 	return &Tail{own}
 }
 
@@ -44,6 +57,26 @@ func (t *Tail) Wait(ctx context.Context, timeout time.Duration, welcome func() b
 		}
 	}
 	Abandon(uintptr(t.fd), timeout) // a little can still be in flight
+}
+
+// Flush waits until the peer has acknowledged everything, or has taken nothing for some seconds.
+// If ctx ends first, it returns the error of ctx.
+func (t *Tail) Flush(ctx context.Context) error {
+	for isArriving(t.fd) {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+	return nil
+}
+
+// isArriving reports whether a socket has output, and the peer seems to take it.
+func isArriving(fd int) bool {
+	const stalled = 4 // retransmissions or probes of a closed window in a row; they take at least 3 s
+	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	return err == nil && info.State != unix.BPF_TCP_CLOSE && info.Backoff < stalled && (info.Unacked > 0 || info.Notsent_bytes > 0)
 }
 
 // Drop makes the socket's last close reset the connection, which frees the kernel's memory.

@@ -13,11 +13,17 @@ type Tail struct{}
 // TailOf returns nil.
 func TailOf(uintptr) *Tail { return nil }
 
+// WholeTailOf returns nil.
+func WholeTailOf(uintptr) *Tail { return nil }
+
 // Abandon does nothing.
 func Abandon(uintptr, time.Duration) {}
 
 // Wait does nothing.
 func (*Tail) Wait(context.Context, time.Duration, func() bool) {}
+
+// Flush does nothing.
+func (*Tail) Flush(context.Context) error { return nil }
 
 // Drop does nothing.
 func (*Tail) Drop() {}
