@@ -80,6 +80,24 @@ func UsableMemory() uint64 {
 	return limit
 }
 
+// SafeConns returns how many hostile connections fit into the cgroup of this process, which is charged
+// for their buffers in the kernel. It returns 0 if the kernel's own limit should protect it.
+func SafeConns() int {
+	machine, _ := memlimit.FromSystem() // 0 if it is unknown
+	return safeConns(UsableMemory(), machine)
+}
+
+func safeConns(group, machine uint64) int {
+	const (
+		buffers  = (256 + 128) << 10 // unread and unsent; see package wire
+		tcpShare = 10                // divides the machine's memory for the default of net.ipv4.tcp_mem
+	)
+	if spare := group / 2; spare < machine/tcpShare {
+		return int(spare / buffers)
+	}
+	return 0
+}
+
 // relieve reduces the memory of sessions below the limit. The loop calls it.
 func (s *Server) relieve() {
 	all := make([]session.Holder, 0, len(s.peers))
