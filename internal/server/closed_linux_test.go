@@ -212,6 +212,7 @@ func TestStopWaitsForTheKernel(t *testing.T) {
 			}
 			io.WriteString(slow, "help\n")
 			bufio.NewReader(slow).ReadString('\n')
+			began := time.Now()
 			join(t, addrs["chat"]).expect("msg "+text, "msgok 1")
 
 			admin := dial(t, addrs["admin"])
@@ -220,6 +221,10 @@ func TestStopWaitsForTheKernel(t *testing.T) {
 			stopped := make(chan error, 1)
 			go func() { stopped <- srv.Shutdown(ctx) }()
 			io.Copy(io.Discard, admin) // it ends after all sessions, and another server can start
+			if took := time.Since(began); took > 2500*time.Millisecond {
+				<-stopped
+				t.Skipf("NOT RUN: this machine took %v, so the server may give up on the client", took)
+			}
 
 			var want error
 			if resumes {

@@ -89,11 +89,11 @@ func SafeConns() int {
 
 func safeConns(group, machine uint64) int {
 	const (
-		buffers  = (256 + 128) << 10 // unread and unsent; see package wire
-		tcpShare = 10                // divides the machine's memory for the default of net.ipv4.tcp_mem
+		each     = 2 << 20 // its buffers hold 384 KiB, but the heap and the page need the rest; 768 KiB were too few
+		tcpShare = 10      // divides the machine's memory for the default of net.ipv4.tcp_mem
 	)
-	if spare := group / 2; spare < machine/tcpShare {
-		return int(spare / buffers)
+	if group/2 < machine/tcpShare {
+		return int(group / each)
 	}
 	return 0
 }

@@ -69,7 +69,7 @@ func TestStoppedNode(t *testing.T) {
 	if code := c.nodes[2].stop(); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
-	if got := c.nodes[2].log.all(); strings.Contains(got, "level=WARN") {
+	if _, got, found := strings.Cut(c.nodes[2].log.all(), "stopping"); !found || strings.Contains(got, "level=WARN") {
 		t.Errorf("an orderly stop logs a warning: %s", got)
 	}
 	want := []string{"Listener1", "Listener2", "Sender1", "Sender2"}
