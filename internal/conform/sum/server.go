@@ -56,8 +56,7 @@ var basicChecks = []*conform.Check{
 			p := t.Dial("alice")
 			p.Ignore() // the next check covers the end of the line and anything after it
 			for i := range 3 {
-				a, b := 2+t.Rand.IntN(998), 2+t.Rand.IntN(998)
-				looseAsk(t, p, i == 0, big.NewInt(int64(a)), big.NewInt(int64(b)))
+				looseAsk(t, p, i == 0, plainNumber(t), plainNumber(t))
 			}
 		},
 	},
@@ -68,6 +67,16 @@ var basicChecks = []*conform.Check{
 			"waits forever.",
 		TestServer: lineEnd,
 	},
+}
+
+// plainNumber returns a number without the digit 0. Otherwise the seed would decide whether a server
+// with the pattern [1-9]+ loses nearly all points.
+func plainNumber(t *conform.ServerT) *big.Int {
+	for {
+		if n := big.NewInt(int64(2 + t.Rand.IntN(998))); !strings.Contains(n.String(), "0") {
+			return n
+		}
+	}
 }
 
 // looseAsk expects the right sum with any line end. first says whether this is the first

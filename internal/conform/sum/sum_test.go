@@ -143,6 +143,18 @@ func TestLongRequestsWithoutZeros(t *testing.T) {
 	}
 }
 
+// Nearly all checks need sum-adds, so the seed must not decide whether the pattern [1-9]+ fails it.
+func TestFirstSumsHaveNoZero(t *testing.T) {
+	address := formatting(t, "%d\n")
+	for seed := range uint64(8) {
+		for _, e := range run(t, conform.Options{Address: address, Seed: seed, Only: []string{"sum-adds"}}).Results[1].Events {
+			if strings.Contains(e.Data, "+") && strings.Contains(e.Data, "0") {
+				t.Errorf("seed %d: %q", seed, e.Data)
+			}
+		}
+	}
+}
+
 // formatting starts a server that sends its sums in a form, and refuses leading zeros.
 func formatting(t *testing.T, form string) (address string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
