@@ -70,6 +70,11 @@ type Check struct {
 	// can, and alone: its [Habit] lets the other checks recognise each other's messages.
 	Vital bool
 
+	// Wave is 1 or 2 for a check that is the first to expect some kind of line. The waves run after the
+	// vital check and before the rest, whose messages would supply a missing flush or newline.
+	// A check that publishes must be alone in its wave.
+	Wave int
+
 	// One of these runs the check, depending on the target. It ends early if it calls a
 	// method that fails or skips the check.
 	TestServer func(t *ServerT)
@@ -107,22 +112,28 @@ func Select(all []*Check, opts *Options) ([]*Check, error) {
 	if len(opts.Only) == 0 {
 		return held, nil
 	}
-	wanted := make(map[string]bool)
 	for _, name := range opts.Only {
-		found := false
-		for _, c := range held {
-			if c.covers(name) {
-				found = true
-				for _, id := range append([]string{c.ID}, c.Needs...) {
-					wanted[id] = true
-				}
-			}
-		}
-		if !found {
+		if !slices.ContainsFunc(held, func(c *Check) bool { return c.covers(name) }) {
 			return nil, unselected(all, name, opts)
 		}
 	}
-	return slices.DeleteFunc(held, func(c *Check) bool { return !wanted[c.ID] }), nil
+	return WithNeeds(held, func(c *Check) bool { return slices.ContainsFunc(opts.Only, c.covers) }), nil
+}
+
+// WithNeeds returns the wanted checks and those that they need, directly or not, in their order.
+func WithNeeds(all []*Check, wanted func(*Check) bool) []*Check {
+	chosen := make(map[*Check]bool)
+	var choose func(is func(*Check) bool)
+	choose = func(is func(*Check) bool) {
+		for _, c := range all {
+			if !chosen[c] && is(c) {
+				chosen[c] = true
+				choose(func(other *Check) bool { return slices.Contains(c.Needs, other.ID) })
+			}
+		}
+	}
+	choose(wanted)
+	return slices.DeleteFunc(slices.Clone(all), func(c *Check) bool { return !chosen[c] })
 }
 
 // unselected says why a name selects no check.

@@ -390,13 +390,16 @@ func TestSelect(t *testing.T) {
 	early.Step, early.Until = 3, 5
 	strict := check("strict", nil)
 	strict.Strict, strict.Needs = true, []string{"always"}
-	all := []*conform.Check{always, early, strict}
+	further := check("further", nil)
+	further.Strict, further.Needs = true, []string{"strict"}
+	all := []*conform.Check{always, early, strict, further}
 	for _, test := range []struct {
 		opts conform.Options
 		want string
 	}{
 		{conform.Options{Dialect: conform.DialectCourse}, "always"},
-		{conform.Options{Dialect: conform.DialectParley}, "always strict"},
+		{conform.Options{Dialect: conform.DialectParley}, "always strict further"},
+		{conform.Options{Dialect: conform.DialectParley, Only: []string{"further"}}, "always strict further"},
 		{conform.Options{Step: 4}, "early"},
 		{conform.Options{Step: 6}, ""},
 		{conform.Options{Step: 16}, "always"},

@@ -114,7 +114,10 @@ func (p *Peer) missing(want Want, err error) {
 		kind, message = Closed, fmt.Sprintf("%s; %s got %s before that", plainly(err), p.Who, got)
 	case part != "":
 		message = fmt.Sprintf("%s got %s without an LF, and nothing more within %v", p.Who, Quote(part), timeout)
-	case p.stillAnswers():
+	case !p.stillAnswers(func(line string) { p.late = p.late || want.Is(line) }):
+	case p.late:
+		kind, message = MissingLine, fmt.Sprintf("it did not come within %v, but only with the answer to the next command; a flush may be missing", timeout)
+	default:
 		kind, message = MissingLine, fmt.Sprintf("it did not come within %v, but the server answers other commands%s", timeout, p.lostOther())
 	}
 	cause := ""
@@ -124,8 +127,12 @@ func (p *Peer) missing(want Want, err error) {
 	p.t.FailBecause(cause, kind, expected, "%s", message)
 }
 
-// stillAnswers distinguishes a server that omits a line from one that hangs.
-func (p *Peer) stillAnswers() bool {
+// CameLate tells [Want.WhyNone] whether the line has come after all, when p sent another command.
+func (p *Peer) CameLate() bool { return p.late }
+
+// stillAnswers distinguishes a server that omits a line from one that hangs. It passes the lines before
+// the answer to skip.
+func (p *Peer) stillAnswers(skip func(line string)) bool {
 	if p.fence == nil || p.tryWrite(p.fence.Command+"\n") != nil {
 		return false
 	}
@@ -134,6 +141,7 @@ func (p *Peer) stillAnswers() bool {
 		if err != nil || p.fence.Is(line) {
 			return err == nil
 		}
+		skip(line)
 	}
 }
 
@@ -145,7 +153,7 @@ func (p *Peer) lostOther() string {
 		case other == p:
 		case other.IsDropped():
 			return fmt.Sprintf("; it has ended the connection of %s", other.Who)
-		case !other.ignored && !other.stillAnswers():
+		case !other.ignored && !other.stillAnswers(func(string) {}):
 			return fmt.Sprintf("; it no longer answers %s", other.Who)
 		}
 	}

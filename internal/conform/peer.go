@@ -27,6 +27,7 @@ type Peer struct {
 	first     int                    // lines overlooked as a greeting; see [Habit]
 	trailer   []Want                 // lines to drop if they come next; see [Habit]
 	ignored   bool                   // further lines do not matter
+	late      bool                   // see [Peer.CameLate]
 
 	answers func(line string) (answer string, ok bool) // see [Peer.Answer]
 

@@ -112,6 +112,11 @@ func (r *run) together() {
 			r.ended[c.ID] = make(chan struct{})
 		}
 	}
+	waves := [][]*Check{
+		WithNeeds(r.checks, func(c *Check) bool { return c.Vital }),
+		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 1 }),
+		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 2 }),
+	}
 	slots := make(chan struct{}, r.workers())
 	var all sync.WaitGroup
 	for _, c := range r.checks {
@@ -119,7 +124,7 @@ func (r *run) together() {
 			continue
 		}
 		all.Go(func() {
-			for _, id := range r.awaited(c) {
+			for _, id := range awaited(c, waves) {
 				if ended, ok := r.ended[id]; ok {
 					<-ended
 				}
@@ -133,12 +138,18 @@ func (r *run) together() {
 	r.checkAlive(nil)
 }
 
-// awaited returns the checks that must end before c begins.
-func (r *run) awaited(c *Check) []string {
-	if vital := r.vital(); vital != nil && !r.dependsOn(vital, c) {
-		return slices.Concat(c.Needs, []string{vital.ID})
+// awaited returns the checks that must end before c begins: those that it needs, and the waves before its own.
+func awaited(c *Check, waves [][]*Check) []string {
+	ids := slices.Clone(c.Needs)
+	for _, wave := range waves {
+		if slices.Contains(wave, c) {
+			break
+		}
+		for _, earlier := range wave {
+			ids = append(ids, earlier.ID)
+		}
 	}
-	return c.Needs
+	return ids
 }
 
 // workers returns how many checks run in parallel: fewer if each starts a program on this

@@ -145,18 +145,7 @@ func (p *Program) checks(step int, wanted func(*conform.Check) bool) []*conform.
 		return nil
 	}
 	held, _ := conform.Select(catalog.For(p.Part), &conform.Options{Step: step}) // only names can be wrong
-	chosen := make(map[string]bool)
-	var choose func(is func(*conform.Check) bool)
-	choose = func(is func(*conform.Check) bool) {
-		for _, c := range held {
-			if !chosen[c.ID] && is(c) {
-				chosen[c.ID] = true
-				choose(func(other *conform.Check) bool { return slices.Contains(c.Needs, other.ID) })
-			}
-		}
-	}
-	choose(func(c *conform.Check) bool { return p.setting().Has(c.Step) && wanted(c) })
-	return slices.DeleteFunc(held, func(c *conform.Check) bool { return !chosen[c.ID] })
+	return conform.WithNeeds(held, func(c *conform.Check) bool { return p.setting().Has(c.Step) && wanted(c) })
 }
 
 // firstFailure runs checks until it knows which one fails first in the order of the steps. It

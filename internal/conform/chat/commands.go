@@ -12,7 +12,7 @@ import (
 // commands has the checks of small commands, and of rules for all commands.
 var commands = []*conform.Check{
 	{
-		ID: "unknown-command", Rule: proto.P30, Step: answersFrom, Points: 1,
+		ID: "unknown-command", Rule: proto.P30, Step: answersFrom, Points: 1, Wave: 2,
 		Title:      "An unknown command is answered with `cmderr command not supported`",
 		Hint:       "If no other branch matches the command, send exactly this line, and keep the connection open.",
 		TestServer: unknownCommand,
@@ -46,7 +46,7 @@ var commands = []*conform.Check{
 		TestServer: noArgumentTaken,
 	},
 	{
-		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep,
+		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 2,
 		Title:      "`joke` is answered with `joke` and a joke in one line",
 		Hint:       "Join the lines of a joke. A client would take the text after the first LF for another line.",
 		TestServer: joke,
@@ -170,7 +170,7 @@ func joke(t *conform.ServerT) {
 	want := conform.Matching(`joke .*\S.*`, "`joke` and a joke in one line")
 	if t.Course() {
 		alice.Send("joke")
-		if isError(answer(t, alice)) {
+		if isError(alice.Expect(conform.Matching(".*", "a joke or an error"))) {
 			t.Excuse("this server tells no jokes, which the assignment does not require")
 		}
 	} else {
@@ -273,7 +273,8 @@ func answersInOrder(t *conform.ServerT) {
 // jokeInOrder looks only at where a joke begins, because its lines may depend on chance.
 func jokeInOrder(t *conform.ServerT, p *conform.Peer) {
 	joke, fence := conform.Matching(`joke .*`, "a joke, before the answer to the next command"), t.Fence()
-	if p.Send("joke"); joke.Is(answer(t, p)) {
+	p.Send("joke")
+	if first, _ := p.Line(t.Timeout()); joke.Is(first) { // the check joke covers a missing one
 		p.PassOver(func(line string) bool { return !joke.Is(line) && !fence.Is(line) })
 		for range 5 {
 			p.SendTogether("joke", fence.Command)

@@ -218,6 +218,9 @@ func crowdEachOnce(t *conform.ServerT) {
 			n, own := got[text], who == i-1
 			switch {
 			case own: // msg-not-to-sender covers that
+			case n == 0 && e.IsDropped():
+				t.Fail(conform.Closed, fmt.Sprintf("all %d messages of the others to reach %s", len(g.sent), e.Who),
+					"the server disconnected %s; if a client's queue has a limit, allow 1,000 lines", e.Who)
 			case n == 0:
 				t.Fail(conform.MissingLine, fmt.Sprintf("all %d messages of the others to reach %s", len(g.sent), e.Who), "%s never got %s", e.Who, conform.Quote(text))
 			case n > 1:

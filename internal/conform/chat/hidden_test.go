@@ -147,7 +147,12 @@ func TestNamelessGuestCostsNothingMore(t *testing.T) {
 
 func startSociable(t *testing.T, flaw string) (address string) {
 	t.Helper()
-	server := exec.CommandContext(t.Context(), "python3", "-c", sociable, flaw)
+	return startScript(t, sociable, flaw)
+}
+
+func startScript(t *testing.T, script, flaw string) (address string) {
+	t.Helper()
+	server := exec.CommandContext(t.Context(), "python3", "-c", script, flaw)
 	out, _ := server.StdoutPipe()
 	if err := server.Start(); err != nil {
 		t.Fatal(err)

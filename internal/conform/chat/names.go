@@ -18,7 +18,7 @@ const (
 // names has the checks of logins and names.
 var names = []*conform.Check{
 	{
-		ID: "login", Rule: proto.P22, Step: loginFrom, Points: 3,
+		ID: "login", Rule: proto.P22, Step: loginFrom, Points: 3, Wave: 2,
 		Title:      "`login` with a free name is answered with `loginok`",
 		Hint:       "Send only this word in one line, without the name.",
 		TestServer: loginAccepted,
@@ -57,7 +57,7 @@ var names = []*conform.Check{
 		},
 	},
 	{
-		ID: "name-format", Rule: proto.P23, Also: []proto.Rule{proto.P21}, Step: loginFrom, Points: 1,
+		ID: "name-format", Rule: proto.P23, Also: []proto.Rule{proto.P21}, Step: loginFrom, Points: 1, Wave: 2,
 		Title:      "A name with any other character is refused with `" + badFormat + "`",
 		Hint:       "Check every character of the name before you check whether the name is taken.",
 		Needs:      []string{"login"},
@@ -78,7 +78,7 @@ var names = []*conform.Check{
 		TestServer: nameLength,
 	},
 	{
-		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 2,
+		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 2, Wave: 2,
 		Title:      "A name that another client has is refused with `" + inUse + "`",
 		Hint:       "Before you assign a name, compare it with the names of all clients.",
 		Needs:      []string{"login"},

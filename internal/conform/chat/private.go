@@ -12,7 +12,7 @@ import (
 // private has the checks of private messages.
 var private = []*conform.Check{
 	{
-		ID: "privmsg-delivered", Rule: proto.P51, Step: privateFrom, Points: 2,
+		ID: "privmsg-delivered", Rule: proto.P51, Step: privateFrom, Points: 2, Wave: 2,
 		Title:      "A private message reaches its recipient as `privmsg SENDER TEXT`, and its sender gets `msgok 1`",
 		Hint:       "Send the sender's name, not the recipient's, in the line to the recipient.",
 		TestServer: privmsgDelivered,
@@ -31,19 +31,19 @@ var private = []*conform.Check{
 		TestServer: privmsgWholeText,
 	},
 	{
-		ID: "privmsg-needs-login", Rule: proto.P52, Step: privateFrom, Points: 1,
+		ID: "privmsg-needs-login", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 2,
 		Title:      "Without a login, a private message is refused with `msgerr unauthorized`",
 		Hint:       "Store for each connection whether it has logged in, and check that first.",
 		TestServer: privmsgNeedsLogin,
 	},
 	{
-		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1,
+		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 2,
 		Title:      "A private message to an unknown name is refused with `msgerr incorrect recipient`",
 		Hint:       "If no client in the collection has the name, send this error.",
 		TestServer: privmsgUnknownRecipient,
 	},
 	{
-		ID: "privmsg-whole-name", Rule: proto.P51, Also: []proto.Rule{proto.P52}, Step: privateFrom, Points: 1,
+		ID: "privmsg-whole-name", Rule: proto.P51, Also: []proto.Rule{proto.P52}, Phase: conform.Alone, Step: privateFrom, Points: 1,
 		Title:      "A recipient is found by its whole name, not by a part of it",
 		Hint:       "Compare names with `==` or `equals`. `contains`, `in` and `startsWith` also match parts.",
 		Needs:      []string{"privmsg-unknown-recipient"},
@@ -80,8 +80,8 @@ var private = []*conform.Check{
 		TestServer: privmsgToOneself,
 	},
 	{
-		ID: "privmsg-to-anonymous", Rule: proto.P52, Step: privateFrom, Points: 1,
-		Title:      "A client without a login can receive private messages under its given name",
+		ID: "privmsg-to-anonymous", Rule: proto.P52, Also: []proto.Rule{proto.P24}, Step: privateFrom, Points: 1,
+		Title:      "A client without a login can receive private messages under its given name, which nobody else can take",
 		Hint:       "Store given names in the same collection as the names of logins.",
 		Needs:      []string{"privmsg-delivered"},
 		TestServer: privmsgToAnonymous,
@@ -257,6 +257,22 @@ func privmsgWholeName(t *conform.ServerT) {
 		}))
 	}
 	hearsNothing(t, bob, deliversRefused)
+	// This check runs alone, so alice is the first in the server's list.
+	if isUnknown(t, bob, alice.Name) && !isUnknown(t, alice, bob.Name) {
+		t.FailBecause("it finds the second client, but not the first; the first index of a list is 0", conform.WrongLine,
+			conform.Quote("msgok 1\n"), "bob got %s", conform.Quote(incorrectRecipient+"\n"))
+	}
+	alice.Ignore()
+	bob.Ignore()
+}
+
+// isUnknown reports whether the server refuses a name as the recipient of a private message from p.
+func isUnknown(t *conform.ServerT, p *conform.Peer, name string) bool {
+	p.PassOver(isMessage)
+	p.Send(privmsg(name, t.Text("to somebody")))
+	p.TrySend(t.Fence().Command + "\n") // other checks cover a missing answer
+	line, _ := p.Line(t.Timeout())
+	return line == incorrectRecipient
 }
 
 func privmsgNameCase(t *conform.ServerT) {
@@ -334,6 +350,18 @@ func privmsgToAnonymous(t *conform.ServerT) {
 		t.Remark("it answers a private message to %s, who has not logged in, with %s; parley delivers it", conform.Quote(given), conform.Quote(got+"\n"))
 	default:
 		t.Fail(conform.WrongLine, conform.Quote("msgok 1\n"), "alice got %s", conform.Quote(got+"\n"))
+	}
+	alice.Ignore()
+	bob.Ignore()
+	carol := t.Connect("carol")
+	defer carol.Ignore()
+	carol.Send("login " + given)
+	switch got, _ := carol.Line(t.Timeout()); {
+	case got != "loginok":
+	case t.Course():
+		t.Remark("it accepts a login with %s, which is the given name of another client; parley treats that name as taken", conform.Quote(given))
+	default:
+		t.Fail(conform.WrongLine, conform.Quote(inUse+"\n"), "carol got %s for the given name of bob", conform.Quote(got+"\n"))
 	}
 }
 

@@ -26,7 +26,7 @@ var public = []*conform.Check{
 		TestServer: msgNotToSender,
 	},
 	{
-		ID: "msg-answered", Rule: proto.P50, Also: []proto.Rule{proto.P43}, Step: answersFrom, Points: 1,
+		ID: "msg-answered", Rule: proto.P50, Also: []proto.Rule{proto.P43}, Step: answersFrom, Points: 1, Wave: 1,
 		Title:      "The sender of a public message gets `msgok N`",
 		Hint:       "After you have sent the message to the others, answer the sender with `msgok` and the number of recipients.",
 		TestServer: msgAnswered,
@@ -232,6 +232,7 @@ func overlookNoNumber(t *conform.ServerT) string {
 }
 
 func msgAnswered(t *conform.ServerT) {
+	chatter(t, "bob").Ignore() // another check covers a message that reaches nobody
 	alice := chatter(t, "alice")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + t.Text("is anybody here?"))

@@ -292,14 +292,14 @@ func overlookRefusal(t *conform.ServerT, p *conform.Peer, got, right, name, mist
 // overlookSilence makes other checks overlook that messages get no `msgok`, if p still gets
 // other answers. The command msg stands for privmsg too. overlookSilence returns the cause.
 func overlookSilence(t *conform.ServerT, p *conform.Peer, command string) (why string) {
-	if !p.TrySend(t.Fence().Command + "\n") {
+	if p.CameLate() && command != "msg" || !p.TrySend(t.Fence().Command+"\n") {
 		return ""
 	}
 	if line, ok := p.Line(t.Timeout()); !ok || !t.Fence().Is(line) {
 		return ""
 	}
 	form := regexp.MustCompile(`^(msg|privmsg \S+) .*\S`)
-	t.Overlook(conform.Habit{
+	habit := conform.Habit{
 		Says: "the missing `msgok` after each `" + command + "`",
 		Unanswered: func(sent string) string {
 			word, _, _ := strings.Cut(sent, " ")
@@ -308,8 +308,14 @@ func overlookSilence(t *conform.ServerT, p *conform.Peer, command string) (why s
 			}
 			return ""
 		},
-	})
-	return "it sends no `msgok` after `" + command + "`: a client that waits for it hangs"
+	}
+	if p.CameLate() {
+		habit.Drop = msgok.Is // or each message would have two answers
+	} else {
+		why = "it sends no `msgok` after `" + command + "`: a client that waits for it hangs"
+	}
+	t.Overlook(habit)
+	return why
 }
 
 // maxAnswer limits the bytes of an overlooked answer, because comparing it can take quadratic time.

@@ -68,9 +68,17 @@ func withTrailer(h conform.Habit, command, answer string, lines []string, refusa
 // followsRefusal reports whether a refused login has a trailer too. If it has none, the next answer
 // must not pass for one.
 func followsRefusal(t *conform.ServerT, p *conform.Peer) bool {
-	p.TrySend("login not-a-name\n")
-	p.Line(t.Timeout())
-	return len(following(t, p)) > 0
+	follows := false
+	for _, name := range []string{"not-a-name", "not a name"} { // a lax server accepts the first
+		p.TrySend("login " + name + "\n")
+		line, _ := p.Line(t.Timeout())
+		more := len(following(t, p)) > 0
+		if strings.HasPrefix(line, "loginerr") {
+			return more
+		}
+		follows = follows || more
+	}
+	return follows
 }
 
 // startOf returns the first word of a line, or nothing for a name. The rest may repeat the client's text.

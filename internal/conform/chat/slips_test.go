@@ -1,0 +1,121 @@
+package chat_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+	"parley/internal/conform/chat"
+)
+
+// careless has the slip that its argument names. "hold X" does not flush lines that begin with X.
+const careless = `
+import socketserver, sys, threading, contextlib
+slip, clients, lock = sys.argv[1], [], threading.Lock()
+class Client(socketserver.StreamRequestHandler):
+    disable_nagle_algorithm, held, sent = True, "", 0
+    def send(self, line):
+        self.held, self.sent = self.held + line + "\n", self.sent + 1
+        with contextlib.suppress(OSError):
+            if slip == "small queue" and self.sent > 256:
+                self.request.shutdown(2)
+            elif slip != "hold " + line.split()[0]:
+                self.wfile.write(self.held.encode())
+                self.held = ""
+    def handle(self):
+        self.name = "user%d" % self.client_address[1]
+        clients.append(self)
+        with contextlib.suppress(OSError):
+            for line in self.rfile:
+                with lock:
+                    self.send(self.answer(*line.decode().strip().split(" ", 1)))
+        with lock:
+            clients.remove(self)
+    def answer(self, command, rest=""):
+        if command == "login":
+            self.name = rest
+            return "loginok"
+        if command == "msg":
+            to = [c for c in clients if c != self]
+        elif command == "privmsg":
+            name, rest = rest.split(" ", 1)
+            to = [c for c in clients[slip == "skip the first":] if c.name == name]
+        else:
+            return {"users": "users " + " ".join(c.name for c in clients), "joke": "joke Ha",
+                    "help": "supported msg help"}.get(command, "cmderr command not supported")
+        for c in to:
+            c.send(f"{command} {self.name} {rest}")
+        return f"msgok {len(to)}" if to else "msgerr incorrect recipient"
+server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Client)
+print("%s:%d" % server.server_address, flush=True)
+server.serve_forever()
+`
+
+func TestOthersSupplyNoFlush(t *testing.T) {
+	t.Parallel()
+	noise := &conform.Check{ID: "noise", TestServer: func(t *conform.ServerT) {
+		p := t.Connect("other")
+		for range 50 {
+			p.Send("msg " + t.Text("hello"))
+			t.Pause(20 * time.Millisecond)
+		}
+	}}
+	words := map[string]string{
+		"msg-answered": "msgok", "unknown-command": "cmderr", "login": "loginok", "users": "users", "joke": "joke",
+		"privmsg-delivered": "privmsg", "privmsg-unknown-recipient": "msgerr",
+	}
+	for _, c := range chat.Checks() {
+		if words[c.ID] == "" {
+			continue
+		}
+		t.Run(c.ID, func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{Address: startScript(t, careless, "hold "+words[c.ID]), Once: true}
+			report, err := conform.Run(t.Context(), conform.Server, []*conform.Check{c, noise}, opts)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := report.Results[0]; r.Status != conform.Failed {
+				t.Errorf("%s, %s: %s", r.Status, r.Kind, r.Message)
+			}
+		})
+	}
+}
+
+func TestUnflushedMsgokFailsOnce(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{Address: startScript(t, careless, "hold msgok"), Once: true, Only: []string{"two-in-one-segment"}}
+	checks, _ := conform.Select(chat.Checks(), &opts)
+	report, err := conform.Run(t.Context(), conform.Server, checks, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range report.Results {
+		if own := r.Check.ID == "msg-answered"; own != (r.Status != conform.Passed) || own != strings.Contains(r.Message, "flush") {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
+func TestSlips(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		slip, id string
+		dialect  conform.Dialect
+		status   conform.Status
+		says     string
+	}{
+		{"", "msg-answered", conform.DialectCourse, conform.Passed, ""}, // it refuses a message to nobody
+		{"", "privmsg-to-anonymous", conform.DialectCourse, conform.Remark, "given name"},
+		{"", "privmsg-to-anonymous", conform.DialectParley, conform.Failed, "given name"},
+		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"},
+		{"small queue", "crowd-each-once", conform.DialectCourse, conform.Failed, "queue"},
+		{"hold joke", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
+	} {
+		r := runAlone(t, c.id, conform.Options{Address: startScript(t, careless, c.slip), Dialect: c.dialect})
+		if r.Status != c.status || !strings.Contains(r.Message+r.Cause, c.says) {
+			t.Errorf("%+v: %s: %s", c, r.Status, r.Message)
+		}
+	}
+}
