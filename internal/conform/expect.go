@@ -97,6 +97,8 @@ func (p *Peer) wrong(want Want, got string) {
 	p.t.FailBecause(cause, kind, "as the next line to "+p.Who+": "+want.Says, "%s got %s%s", p.Who, Quote(got+"\n"), first)
 }
 
+const onlyWithNext = "but only with the answer to the next command"
+
 // missing fails the check because the wanted line did not come.
 func (p *Peer) missing(want Want, err error) {
 	expected := "as the next line to " + p.Who + ": " + want.Says
@@ -116,7 +118,7 @@ func (p *Peer) missing(want Want, err error) {
 		message = fmt.Sprintf("%s got %s without an LF, and nothing more within %v", p.Who, Quote(part), timeout)
 	case !p.stillAnswers(func(line string) { p.late = p.late || want.Is(line) }):
 	case p.late:
-		kind, message = MissingLine, fmt.Sprintf("it did not come within %v, but only with the answer to the next command; a flush may be missing", timeout)
+		kind, message = MissingLine, fmt.Sprintf("it did not come within %v, %s", timeout, onlyWithNext)
 	default:
 		kind, message = MissingLine, fmt.Sprintf("it did not come within %v, but the server answers other commands%s", timeout, p.lostOther())
 	}

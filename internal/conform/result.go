@@ -129,6 +129,9 @@ func (r *Result) Hint() string {
 	if r.Cause != "" {
 		return ""
 	}
+	if strings.HasSuffix(r.Message, onlyWithNext) {
+		return "The line waits in a buffer of the program. Call flush() after you have written it."
+	}
 	return r.Check.Hint
 }
 

@@ -49,6 +49,7 @@ var commands = []*conform.Check{
 		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 2,
 		Title:      "`joke` is answered with `joke` and a joke in one line",
 		Hint:       "Join the lines of a joke. A client would take the text after the first LF for another line.",
+		Needs:      []string{"unknown-command"},
 		TestServer: joke,
 	},
 	{
@@ -82,6 +83,7 @@ func unknownCommand(t *conform.ServerT) {
 			if !isError(part) {
 				return ""
 			}
+			t.Overlook(conform.Unended(part))
 			return oneUnended
 		}))
 		noEmptyLine(t, alice, notSupported)
@@ -206,6 +208,12 @@ func everyCommandAnswered(t *conform.ServerT) {
 			t.Fail(conform.ExtraLine, "one answer to "+conform.Quote(command+"\n"),
 				"alice got %s and then %s before the answer to the next command", conform.Quote(first+"\n"), conform.Quote(next+"\n"))
 		}
+	}
+	bob := t.Dial("bob") // a reentrant lock does not stop the thread that has kept it
+	bob.Ignore()
+	bob.Send("msg " + t.Text("my turn"))
+	if _, ok := bob.Line(t.Timeout()); !ok && bob.Pending() == "" && !bob.IsDropped() {
+		t.Fail(conform.Timeout, "an answer to bob", "after the commands of alice, nothing came to bob within %v; one of them may have kept a lock", t.Timeout())
 	}
 }
 

@@ -155,6 +155,11 @@ func loginAccepted(t *conform.ServerT) {
 			return fmt.Sprintf("it refuses a name of %d letters and digits, but P-21 allows digits, and up to %d characters", len(alice.Name), proto.MaxName)
 		}
 		return overlookWords(t, got, "loginok", alice.Name)
+	}).IfMissing(func(string) string {
+		if alice.CameLate() {
+			t.Overlook(conform.Habit{Says: "the late `loginok`", Drop: conform.Exactly("loginok").Is, Unanswered: owed(`^login [A-Za-z0-9]+\s*$`, "loginok")})
+		}
+		return ""
 	})))
 	alice.PassOver(isNotice)
 	more := trailer(t, alice, "loginok")

@@ -232,7 +232,8 @@ func overlookNoNumber(t *conform.ServerT) string {
 }
 
 func msgAnswered(t *conform.ServerT) {
-	chatter(t, "bob").Ignore() // another check covers a message that reaches nobody
+	chatter(t, "bob").Ignore()   // another check covers a message that reaches nobody
+	chatter(t, "carol").Ignore() // with one recipient, an answer inside the loop would pass
 	alice := chatter(t, "alice")
 	alice.PassOver(isMessage)
 	alice.Send("msg " + t.Text("is anybody here?"))

@@ -12,11 +12,11 @@ import (
 // careless has the slip that its argument names. "hold X" does not flush lines that begin with X.
 const careless = `
 import socketserver, sys, threading, contextlib
-slip, clients, lock = sys.argv[1], [], threading.Lock()
+slip, clients, lock = sys.argv[1], [], threading.RLock()
 class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent = True, "", 0
     def send(self, line):
-        self.held, self.sent = self.held + line + "\n", self.sent + 1
+        self.held, self.sent = self.held + line + "\n" * (slip != "unended " + line.split()[0]), self.sent + 1
         with contextlib.suppress(OSError):
             if slip == "small queue" and self.sent > 256:
                 self.request.shutdown(2)
@@ -39,13 +39,17 @@ class Client(socketserver.StreamRequestHandler):
         if command == "msg":
             to = [c for c in clients if c != self]
         elif command == "privmsg":
-            name, rest = rest.split(" ", 1)
+            name, _, rest = rest.partition(" ")
             to = [c for c in clients[slip == "skip the first":] if c.name == name]
         else:
             return {"users": "users " + " ".join(c.name for c in clients), "joke": "joke Ha",
                     "help": "supported msg help"}.get(command, "cmderr command not supported")
         for c in to:
             c.send(f"{command} {self.name} {rest}")
+            if slip == "msgok in the loop" and c != to[0]:
+                self.send("msgok 1")
+        if slip == "keep the lock" and not to:
+            lock.acquire()
         return f"msgok {len(to)}" if to else "msgerr incorrect recipient"
 server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Client)
 print("%s:%d" % server.server_address, flush=True)
@@ -83,18 +87,22 @@ func TestOthersSupplyNoFlush(t *testing.T) {
 	}
 }
 
-func TestUnflushedMsgokFailsOnce(t *testing.T) {
+func TestSlipInOneAnswer(t *testing.T) {
 	t.Parallel()
-	opts := conform.Options{Address: startScript(t, careless, "hold msgok"), Once: true, Only: []string{"two-in-one-segment"}}
-	checks, _ := conform.Select(chat.Checks(), &opts)
-	report, err := conform.Run(t.Context(), conform.Server, checks, opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range report.Results {
-		if own := r.Check.ID == "msg-answered"; own != (r.Status != conform.Passed) || own != strings.Contains(r.Message, "flush") {
-			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
-		}
+	for slip, want := range map[string]struct{ id, advice string }{
+		"hold msgok": {"msg-answered", "flush()"}, "hold loginok": {"login", "flush()"},
+		"msgok in the loop": {"msg-answered", "each recipient"}, "unended cmderr": {"unknown-command", "newline"},
+	} {
+		t.Run(slip, func(t *testing.T) {
+			t.Parallel()
+			only := []string{"two-in-one-segment", "rename", "command-only-begins-right"}
+			for _, r := range run(t, chat.Checks(), conform.Options{Address: startScript(t, careless, slip), Only: only}).Results {
+				failed := r.Status == conform.Failed || r.Status == conform.Skipped
+				if failed != (r.Check.ID == want.id) || failed && !strings.Contains(r.Cause+r.Hint(), want.advice) {
+					t.Errorf("%s %s: %s; %s", r.Check.ID, r.Status, r.Message, r.Cause+r.Hint())
+				}
+			}
+		})
 	}
 }
 
@@ -111,6 +119,7 @@ func TestSlips(t *testing.T) {
 		{"", "privmsg-to-anonymous", conform.DialectParley, conform.Failed, "given name"},
 		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"},
 		{"small queue", "crowd-each-once", conform.DialectCourse, conform.Failed, "queue"},
+		{"keep the lock", "every-command-answered", conform.DialectCourse, conform.Failed, "lock"},
 		{"hold joke", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
 	} {
 		r := runAlone(t, c.id, conform.Options{Address: startScript(t, careless, c.slip), Dialect: c.dialect})

@@ -289,6 +289,22 @@ func overlookRefusal(t *conform.ServerT, p *conform.Peer, got, right, name, mist
 	return overlookWords(t, got, right, name)
 }
 
+// owed returns a [conform.Habit.Unanswered] for the lines that match a pattern.
+func owed(pattern, answer string) func(sent string) string {
+	form := regexp.MustCompile(pattern)
+	return func(sent string) string {
+		if form.MatchString(sent) && len(sent) <= limit {
+			return answer
+		}
+		return ""
+	}
+}
+
+var owedMsgok = map[string]func(string) string{
+	"msg":     owed(`^(msg|privmsg \S+) .*\S`, "msgok 1"),
+	"privmsg": owed(`^privmsg \S+ .*\S`, "msgok 1"),
+}
+
 // overlookSilence makes other checks overlook that messages get no `msgok`, if p still gets
 // other answers. The command msg stands for privmsg too. overlookSilence returns the cause.
 func overlookSilence(t *conform.ServerT, p *conform.Peer, command string) (why string) {
@@ -298,17 +314,7 @@ func overlookSilence(t *conform.ServerT, p *conform.Peer, command string) (why s
 	if line, ok := p.Line(t.Timeout()); !ok || !t.Fence().Is(line) {
 		return ""
 	}
-	form := regexp.MustCompile(`^(msg|privmsg \S+) .*\S`)
-	habit := conform.Habit{
-		Says: "the missing `msgok` after each `" + command + "`",
-		Unanswered: func(sent string) string {
-			word, _, _ := strings.Cut(sent, " ")
-			if form.MatchString(sent) && strings.HasSuffix(word, command) && len(sent) <= limit {
-				return "msgok 1"
-			}
-			return ""
-		},
-	}
+	habit := conform.Habit{Says: "the missing `msgok` after each `" + command + "`", Unanswered: owedMsgok[command]}
 	if p.CameLate() {
 		habit.Drop = msgok.Is // or each message would have two answers
 	} else {

@@ -90,9 +90,21 @@ func startOf(line string) string {
 // noTrailer fails the check if lines follow the answer which p has just got for a command.
 func noTrailer(t *conform.ServerT, p *conform.Peer, command, answer string) {
 	if lines := trailer(t, p, answer); len(lines) > 0 {
+		if command == "msg" && msgok.Is(lines[0]) && trailerWithMore(t, p) > len(lines) {
+			t.Learn(noAnswer)
+			t.Overlook(conform.Habit{Says: "how often `msgok` comes", Drop: msgok.Is, Unanswered: owedMsgok["msg"]})
+			failTrailer(t, p, "it sends `msgok` for each recipient: send it once, after the loop", answer, lines[0])
+		}
 		t.Overlook(withTrailer(conform.Habit{}, command, answer, lines, isError(lines[0])))
 		failTrailer(t, p, secondLine, answer, lines[0])
 	}
+}
+
+// trailerWithMore returns the length of the trailer of a message that has one more recipient.
+func trailerWithMore(t *conform.ServerT, p *conform.Peer) int {
+	chatter(t, "dave").Ignore()
+	publish(t, p, t.Text("and now?"))
+	return len(following(t, p))
 }
 
 func failTrailer(t *conform.ServerT, p *conform.Peer, cause, answer, next string) {
