@@ -121,18 +121,6 @@ func TestMemoryLimitAboveTheMachineIsLogged(t *testing.T) {
 	}
 }
 
-func TestSmallContainerIsLogged(t *testing.T) {
-	type limits struct{ safe, all, each int }
-	for l, warns := range map[limits]bool{{0, 0, 0}: false, {341, 0, 0}: true, {341, 342, 342}: true, {341, 341, 0}: false, {341, 5000, 20}: false} {
-		var log strings.Builder
-		var f serveFlags
-		f.opts.MaxConns, f.opts.MaxConnsPerIP, f.opts.Log = l.all, l.each, slog.New(slog.NewTextHandler(&log, nil))
-		if f.warnOfFloods(l.safe); strings.Contains(log.String(), "at_most=") != warns {
-			t.Errorf("%+v: the log has %q", l, &log)
-		}
-	}
-}
-
 var runtimeMemory = regexp.MustCompile(`(?m)^(go_memstats_sys_bytes|go_memstats_heap_released_bytes) (\S+)$`)
 
 // watchMemory polls how much memory the runtime of a server has from the system. This does not

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"parley/internal/board"
+	"parley/internal/buffers"
 	"parley/internal/cluster"
 	"parley/internal/control"
 	"parley/internal/server"
@@ -166,7 +167,7 @@ func serve(ctx context.Context, f *serveFlags, w world) error {
 	level.Set(f.level())
 	f.opts.Log = f.logger(log, level)
 	f.limitMemory(w.getenv("GOMEMLIMIT") != "")
-	f.warnOfFloods(server.SafeConns())
+	f.opts.Cgroup = buffers.OwnCgroup()
 	boardPath := f.openBoard()
 	f.opts.Starting = ctx // see interruptible
 	srv, err := listen(f.opts)
@@ -228,14 +229,6 @@ func (f *serveFlags) openBoard() (path string) {
 		return b.Connect(c.Began, c.Session, c.Service, c.Name)
 	}
 	return b.Path
-}
-
-// warnOfFloods warns if one address may have more than [server.SafeConns].
-func (f *serveFlags) warnOfFloods(safe int) {
-	isSafe := func(limit int) bool { return 0 < limit && limit <= safe }
-	if safe > 0 && !isSafe(f.opts.MaxConns) && !isSafe(f.opts.MaxConnsPerIP) {
-		f.opts.Log.Warn("a flood from one address could use up the memory of this container: set --max-conns or --max-conns-per-ip", "at_most", safe)
-	}
 }
 
 // limitMemory sets the limit on memory, by default that of the Go runtime. It also

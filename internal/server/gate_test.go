@@ -114,11 +114,3 @@ func TestMemoryLimitWarnsOfFewerConnections(t *testing.T) {
 		}
 	}
 }
-
-func TestSafeConns(t *testing.T) {
-	for machine, want := range map[uint64]int{0: 0, 256 << 20: 0, 1 << 30: 0, 2 << 30: 128} {
-		if got := safeConns(256<<20, machine); got != want {
-			t.Errorf("256 MiB of %d: got %d, want %d", machine>>20, got, want)
-		}
-	}
-}

@@ -80,22 +80,18 @@ func UsableMemory() uint64 {
 	return limit
 }
 
-// SafeConns returns how many hostile connections fit into the cgroup of this process, which is charged
-// for their buffers in the kernel. It returns 0 if the kernel's own limit should protect it.
-func SafeConns() int {
-	machine, _ := memlimit.FromSystem() // 0 if it is unknown
-	return safeConns(UsableMemory(), machine)
-}
-
-func safeConns(group, machine uint64) int {
-	const (
-		each     = 2 << 20 // its buffers hold 384 KiB, but the heap and the page need the rest; 768 KiB were too few
-		tcpShare = 10      // divides the machine's memory for the default of net.ipv4.tcp_mem
-	)
-	if group/2 < machine/tcpShare {
-		return int(group / each)
+// guardBuffers limits the kernel's memory for our connections, until the server stops.
+func (s *Server) guardBuffers() {
+	var ports []int
+	for _, a := range s.Addrs() {
+		ports = append(ports, a.Addr.Port)
 	}
-	return 0
+	var logged seldom
+	s.cgroup.Guard(s.accepting, ports, func(resets int) {
+		if all := s.memoryResets.Add(uint64(resets)); logged.due() {
+			s.log.Warn("the container is nearly out of memory: reset the connections with the largest buffers in the kernel", "reset_so_far", all)
+		}
+	})
 }
 
 // relieve reduces the memory of sessions below the limit. The loop calls it.

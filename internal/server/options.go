@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"parley/internal/buffers"
 	"parley/internal/cluster"
 	"parley/internal/history"
 	"parley/internal/session"
@@ -47,7 +48,8 @@ type Options struct {
 
 	PeerTimeout time.Duration // how long a peer may be unreachable before its connection ends (P-11)
 
-	MemoryLimit int // memory limit of the program in bytes; 0 is no limit (P-74)
+	MemoryLimit int            // memory limit of the program in bytes; 0 is no limit (P-74)
+	Cgroup      buffers.Cgroup // what the kernel's buffers must fit into; empty: no limit
 
 	MaxConns int // all connections; 0 is as many as the file descriptors allow (P-72)
 	Admission

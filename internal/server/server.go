@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"parley/internal/access"
+	"parley/internal/buffers"
 	"parley/internal/cluster"
 	"parley/internal/control"
 	"parley/internal/history"
@@ -71,6 +72,7 @@ type Server struct {
 	inherited inherited
 	// maxVisits is the maximum number of HTTP connections to the page.
 	maxVisits int
+	cgroup    buffers.Cgroup
 	proxies   Proxies
 	headers   chan struct{} // places of connections whose PROXY header has not arrived
 	turns     wire.Turns    // of all connections that the loop does not poll
@@ -88,6 +90,7 @@ type Server struct {
 	budgetLogged     seldom
 	memoryDrops      atomic.Uint64 // messages that inboxes lost because of the memory limit
 	memoryCuts       atomic.Uint64 // sessions disconnected because of it
+	memoryResets     atomic.Uint64 // connections reset because of the cgroup's limit
 	reliefLogged     seldom
 	congestionLogged seldom
 
@@ -125,7 +128,7 @@ func Listen(opts Options) (*Server, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{log: opts.Log, sessions: opts.Options, peers: make(map[peer]struct{}), observer: opts.Observer, peerTimeout: opts.PeerTimeout}
+	s := &Server{log: opts.Log, sessions: opts.Options, peers: make(map[peer]struct{}), observer: opts.Observer, peerTimeout: opts.PeerTimeout, cgroup: opts.Cgroup}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -362,6 +365,9 @@ func (s *Server) Start() {
 	}
 	if s.certificate != nil {
 		s.running.Go(func() { s.certificate.follow(s.accepting) })
+	}
+	if s.cgroup != "" {
+		s.running.Go(s.guardBuffers)
 	}
 }
 

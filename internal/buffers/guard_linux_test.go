@@ -1,0 +1,91 @@
+package buffers
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"syscall"
+	"testing"
+	"testing/fstest"
+	"time"
+)
+
+func TestCgroupWithTheLowestLimit(t *testing.T) {
+	mount := t.TempDir()
+	err := os.CopyFS(mount, fstest.MapFS{
+		"pod/memory.max":     {Data: []byte("1000\n")},
+		"pod/memory.stat":    {Data: []byte("anon_thp 9\nanon 100\nfile 500\nsock 300\nshmem 20\nslab_unreclaimable 3\n")},
+		"pod/a/memory.max":   {Data: []byte("2000\n")},
+		"pod/b:c/memory.max": {Data: []byte("500\n")},
+		"free/memory.max":    {Data: []byte("max\n")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	pod := mount + "/pod"
+	for own, want := range map[string]string{"0::/pod/a/in\n": pod, "1:cpu:/\n0::/pod/b:c\n": pod + "/b:c", "0::/free\n": "", "1:memory:/pod\n": ""} {
+		if got := tightest(mount, own); got != Cgroup(want) {
+			t.Errorf("%q: got %q, want %q", own, got, want)
+		}
+	}
+	if got, _ := tightest(pod, "0::/\n").usage(); got != (usage{limit: 1000, sockets: 300, other: 123}) {
+		t.Errorf("inside a container: %+v", got)
+	}
+}
+
+func TestBudgetAndPause(t *testing.T) {
+	for _, c := range []struct {
+		usage
+		bytes int64
+		wait  time.Duration
+	}{
+		{usage{limit: 800e6, sockets: 100e6, other: 100e6}, 500e6, 200 * time.Millisecond},
+		{usage{limit: 800e6, sockets: 100e6, other: 700e6}, 100e6, shortestPause},
+		{usage{limit: 8e9}, 6e9, longestPause},
+	} {
+		if c.budget() != c.bytes || c.pause() != c.wait {
+			t.Errorf("%+v: got %d bytes and %v", c, c.budget(), c.pause())
+		}
+	}
+}
+
+// withInput returns our end of a connection with so many unread bytes, and its port.
+func withInput(t *testing.T, size int) (ours net.Conn, port int) {
+	t.Helper()
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	theirs, err := net.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer theirs.Close()
+	if ours, err = ln.Accept(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { ours.Close() })
+	theirs.Write(make([]byte, size+1))
+	ours.Read(make([]byte, 1)) // it came as one segment
+	return ours, ln.Addr().(*net.TCPAddr).Port
+}
+
+// Rules: P-74
+func TestOnlyTheLargestAreReset(t *testing.T) {
+	large, a := withInput(t, 20_000)
+	small, b := withInput(t, 10_000)
+	drained, c := withInput(t, 30_000)
+	foreign, _ := withInput(t, 30_000) // such as that to NATS
+	all := sockets()
+	io.Copy(io.Discard, drained)
+	if n := shed(all, 28_000, []int{a, b, c}); n != 1 {
+		t.Errorf("%d resets among %v", n, all)
+	}
+	for conn, want := range map[net.Conn]error{large: syscall.ECONNRESET, small: nil, drained: nil, foreign: nil} {
+		if n, err := io.Copy(io.Discard, conn); !errors.Is(err, want) {
+			t.Errorf("after %d bytes: got %v, want %v", n, err, want)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package buffers
+
+import (
+	"slices"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// The system calls here are raw. After any other, the guard may wait behind all goroutines of a flood.
+
+// read returns a short file of the kernel, or "".
+func read(file string) string {
+	name, cwd := append([]byte(file), 0), unix.AT_FDCWD
+	fd, _, errno := unix.RawSyscall(unix.SYS_OPENAT, uintptr(cwd), uintptr(unsafe.Pointer(&name[0])), unix.O_RDONLY|unix.O_CLOEXEC)
+	if errno != 0 {
+		return ""
+	}
+	var text [8 << 10]byte
+	n, _, errno := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&text)), uintptr(len(text)))
+	_, _, _ = unix.RawSyscall(unix.SYS_CLOSE, fd, 0, 0)
+	if errno != 0 {
+		return ""
+	}
+	return string(text[:n])
+}
+
+// heldBy returns what the cgroup is charged for a socket, or 0 for any other descriptor.
+func heldBy(fd int) int64 {
+	var info [unix.SK_MEMINFO_VARS]int32
+	size := uint32(unsafe.Sizeof(info))
+	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO,
+		uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	return int64(info[unix.SK_MEMINFO_RMEM_ALLOC] + info[unix.SK_MEMINFO_WMEM_QUEUED] + info[unix.SK_MEMINFO_FWD_ALLOC])
+}
+
+func portOf(fd int) int {
+	switch local, _ := unix.Getsockname(fd); local := local.(type) {
+	case *unix.SockaddrInet4:
+		return local.Port
+	case *unix.SockaddrInet6:
+		return local.Port
+	}
+	return 0
+}
+
+// reset frees the buffers of a connection at one of the ports, unless half of them has drained
+// meanwhile. See AF_UNSPEC in connect(2).
+//
+// Between the check and the reset, a new connection could get this descriptor. A duplicate would
+// prevent that, but could be one of the history file instead. Closing it would drop SQLite's locks.
+func (s socket) reset(ports []int) bool {
+	if !slices.Contains(ports, portOf(s.fd)) || heldBy(s.fd) <= s.held/2 {
+		return false
+	}
+	nowhere := unix.RawSockaddr{Family: unix.AF_UNSPEC}
+	_, _, errno := unix.RawSyscall(unix.SYS_CONNECT, uintptr(s.fd), uintptr(unsafe.Pointer(&nowhere)), unsafe.Sizeof(nowhere))
+	return errno == 0
+}

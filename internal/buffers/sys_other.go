@@ -1,0 +1,9 @@
+//go:build !linux
+
+package buffers
+
+// This system has no cgroups.
+
+func read(string) string        { return "" }
+func heldBy(int) int64          { return 0 }
+func (socket) reset([]int) bool { return false }
