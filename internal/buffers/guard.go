@@ -5,6 +5,7 @@ package buffers
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 )
@@ -13,20 +14,21 @@ import (
 // with the largest buffers, and reports their number. Their owners see a broken connection, and
 // still have to close it. It resets only connections of this process at one of the local ports.
 func (c Cgroup) Guard(ctx context.Context, ports []int, report func(resets int)) {
-	for {
-		pause := longestPause
-		if u, ok := c.usage(); ok {
-			pause = u.pause()
-			if u.sockets > u.budget() {
-				if n := shed(sockets(), u.budget(), ports); n > 0 {
-					report(n)
-					pause = 0 // more has arrived meanwhile
-				}
+	for ctx.Err() == nil {
+		u, ok := c.usage()
+		pause := u.pause()
+		if !ok {
+			pause = longestPause
+		} else if u.sockets > u.budget() {
+			began := time.Now()
+			if n := shed(sockets(), u, ports); n > 0 {
+				report(n)
+				continue // more has arrived meanwhile
 			}
+			pause = max(pause, min(10*time.Since(began), 10*shortestPause)) // others hold the memory
 		}
 		select {
 		case <-ctx.Done():
-			return
 		case <-time.After(pause):
 		}
 	}
@@ -49,8 +51,18 @@ func (u usage) pause() time.Duration {
 
 // socket is a descriptor that somebody else owns.
 type socket struct {
-	fd   int
-	held int64 // bytes
+	fd    int
+	held  int64 // bytes
+	stuck bool  // its peer takes no output
+}
+
+// blame puts stuck sockets first. Many small ones would otherwise displace each reader that has a
+// message on its way.
+func (s socket) blame() int64 {
+	if s.stuck {
+		return s.held + math.MaxInt32
+	}
+	return s.held
 }
 
 // sockets returns those that hold memory. It asks each descriptor, so it finds connections in any
@@ -58,17 +70,25 @@ type socket struct {
 func sockets() (all []socket) {
 	for fd := range int(number(read("/proc/self/status"), "FDSize:")) {
 		if held := heldBy(fd); held > 0 {
-			all = append(all, socket{fd, held})
+			all = append(all, socket{fd, held, isStuck(fd)})
 		}
 	}
 	return all
 }
 
-// shed resets the largest sockets until the others fit into budget, and returns their number.
-func shed(all []socket, budget int64, ports []int) (resets int) {
-	slices.SortFunc(all, func(a, b socket) int { return cmp.Compare(a.held, b.held) })
+// shed resets sockets until the others fit into the budget, and returns their number.
+func shed(all []socket, u usage, ports []int) (resets int) {
+	var ours int64
 	for _, s := range all {
-		if budget -= s.held; budget < 0 && s.reset(ports) {
+		ours += s.held
+	}
+	u.other += max(u.sockets-ours, 0) // those of other programs, and those left to the kernel
+	slices.SortFunc(all, func(a, b socket) int { return cmp.Compare(b.blame(), a.blame()) })
+	for _, s := range all {
+		if ours <= u.budget() {
+			break
+		}
+		if ours -= s.held; s.reset(ports) {
 			resets++
 		}
 	}

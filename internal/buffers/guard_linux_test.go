@@ -80,12 +80,34 @@ func TestOnlyTheLargestAreReset(t *testing.T) {
 	foreign, _ := withInput(t, 30_000) // such as that to NATS
 	all := sockets()
 	io.Copy(io.Discard, drained)
-	if n := shed(all, 28_000, []int{a, b, c}); n != 1 {
+	if n := shed(all, usage{limit: 40_000}, []int{a, b, c}); n != 1 {
 		t.Errorf("%d resets among %v", n, all)
 	}
 	for conn, want := range map[net.Conn]error{large: syscall.ECONNRESET, small: nil, drained: nil, foreign: nil} {
 		if n, err := io.Copy(io.Discard, conn); !errors.Is(err, want) {
 			t.Errorf("after %d bytes: got %v, want %v", n, err, want)
 		}
+	}
+}
+
+// Rules: P-74
+func TestStuckSocketGoesFirst(t *testing.T) {
+	_, large := withInput(t, 20_000)
+	small, port := withInput(t, 10_000)
+	all := sockets()
+	for i, s := range all {
+		all[i].stuck = portOf(s.fd) == port
+	}
+	n := shed(all, usage{limit: 40_000}, []int{large, port})
+	if _, err := io.Copy(io.Discard, small); n != 1 || err == nil {
+		t.Errorf("%d resets among %v; the stuck one has %v", n, all, err)
+	}
+}
+
+// Rules: P-74
+func TestSocketsOfOthersCount(t *testing.T) {
+	_, port := withInput(t, 20_000)
+	if n := shed(sockets(), usage{limit: 80_000, sockets: 70_000}, []int{port}); n != 1 {
+		t.Errorf("%d resets", n)
 	}
 }

@@ -2,6 +2,7 @@ package buffers
 
 import (
 	"slices"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -25,20 +26,29 @@ func read(file string) string {
 	return string(text[:n])
 }
 
-// heldBy returns what the cgroup is charged for a socket, or 0 for any other descriptor.
+// option returns a socket option, or zero for any other descriptor.
+func option[T any](fd int, level, name uintptr) (value T) {
+	size := uint32(unsafe.Sizeof(value))
+	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(fd), level, name, uintptr(unsafe.Pointer(&value)), uintptr(unsafe.Pointer(&size)), 0)
+	return value
+}
+
+// isStuck reports whether two retransmissions or probes in a row had no effect. That takes over half a second.
+func isStuck(fd int) bool {
+	return option[unix.TCPInfo](fd, unix.IPPROTO_TCP, unix.TCP_INFO).Backoff > 1
+}
+
+// heldBy returns what the cgroup is charged for a descriptor's socket.
 func heldBy(fd int) int64 {
-	var info [unix.SK_MEMINFO_VARS]int32
-	size := uint32(unsafe.Sizeof(info))
-	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO,
-		uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	info := option[[unix.SK_MEMINFO_VARS]int32](fd, unix.SOL_SOCKET, unix.SO_MEMINFO)
 	return int64(info[unix.SK_MEMINFO_RMEM_ALLOC] + info[unix.SK_MEMINFO_WMEM_QUEUED] + info[unix.SK_MEMINFO_FWD_ALLOC])
 }
 
 func portOf(fd int) int {
-	switch local, _ := unix.Getsockname(fd); local := local.(type) {
-	case *unix.SockaddrInet4:
+	switch local, _ := syscall.Getsockname(fd); local := local.(type) {
+	case *syscall.SockaddrInet4:
 		return local.Port
-	case *unix.SockaddrInet6:
+	case *syscall.SockaddrInet6:
 		return local.Port
 	}
 	return 0

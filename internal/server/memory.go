@@ -1,7 +1,9 @@
 package server
 
 import (
+	"context"
 	"math"
+	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
@@ -80,18 +82,25 @@ func UsableMemory() uint64 {
 	return limit
 }
 
-// guardBuffers limits the kernel's memory for our connections, until the server stops.
-func (s *Server) guardBuffers() {
+// guardBuffers limits the kernel's memory for our connections, until stop is called.
+func (s *Server) guardBuffers() (stop func()) {
 	var ports []int
 	for _, a := range s.Addrs() {
 		ports = append(ports, a.Addr.Port)
 	}
 	var logged seldom
-	s.cgroup.Guard(s.accepting, ports, func(resets int) {
+	report := func(resets int) {
 		if all := s.memoryResets.Add(uint64(resets)); logged.due() {
 			s.log.Warn("the container is nearly out of memory: reset the connections with the largest buffers in the kernel", "reset_so_far", all)
 		}
-	})
+	}
+	var guard sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.Background())
+	guard.Go(func() { s.cgroup.Guard(ctx, ports, report) })
+	return func() {
+		cancel()
+		guard.Wait()
+	}
 }
 
 // relieve reduces the memory of sessions below the limit. The loop calls it.

@@ -110,6 +110,7 @@ type Server struct {
 	stopAccepting context.CancelFunc
 
 	lastTails lastTails
+	stopGuard func() // nil without a cgroup
 
 	open    sync.WaitGroup // sessions
 	running sync.WaitGroup // goroutines outside the loop: guests, and work that may wait
@@ -367,7 +368,7 @@ func (s *Server) Start() {
 		s.running.Go(func() { s.certificate.follow(s.accepting) })
 	}
 	if s.cgroup != "" {
-		s.running.Go(s.guardBuffers)
+		s.stopGuard = s.guardBuffers()
 	}
 }
 
@@ -381,6 +382,9 @@ const partTime = 3 * time.Second
 // further line, sends all output, and then ends the streams. If ctx ends first,
 // Shutdown disconnects the rest and returns the error of ctx.
 func (s *Server) Shutdown(ctx context.Context) error {
+	if s.stopGuard != nil {
+		defer s.stopGuard() // buffers still grow during a stop
+	}
 	err := s.drain(ctx)
 	s.closeRoom(ctx)
 	s.closeServices(nil) // the administrator could watch so far; now another server can start
