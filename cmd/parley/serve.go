@@ -204,7 +204,7 @@ func (f *serveFlags) shutdown(srv *server.Server) {
 	drain, cancel := context.WithTimeout(context.Background(), drainTime)
 	defer cancel()
 	if srv.Shutdown(drain) != nil {
-		f.opts.Log.Warn("disconnected some clients that did not read everything in time")
+		f.opts.Log.Warn("stopped waiting for some clients: they may miss their last lines")
 	}
 	f.opts.Log.Info("stopped")
 }

@@ -33,7 +33,7 @@ func option[T any](fd int, level, name uintptr) (value T) {
 	return value
 }
 
-// isStuck reports whether two retransmissions or probes in a row had no effect. That takes over half a second.
+// isStuck reports whether the kernel has needed two retransmissions or probes in a row. That takes over half a second.
 func isStuck(fd int) bool {
 	return option[unix.TCPInfo](fd, unix.IPPROTO_TCP, unix.TCP_INFO).Backoff > 1
 }

@@ -74,9 +74,16 @@ func (t *Tail) Flush(ctx context.Context) error {
 
 // isArriving reports whether a socket has output, and the peer seems to take it.
 func isArriving(fd int) bool {
-	const stalled = 4 // retransmissions or probes of a closed window in a row; they take at least 3 s
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
-	return err == nil && info.State != unix.BPF_TCP_CLOSE && info.Backoff < stalled && (info.Unacked > 0 || info.Notsent_bytes > 0)
+	return err == nil && info.State != unix.BPF_TCP_CLOSE && makesProgress(info)
+}
+
+func makesProgress(info *unix.TCPInfo) bool {
+	const (
+		stalled    = 4    // retransmissions or probes of a closed window in a row; they take at least 3 s
+		answerTime = 1000 // milliseconds; the kernel counts a retransmission as soon as it has sent it
+	)
+	return (info.Unacked > 0 || info.Notsent_bytes > 0) && (info.Backoff < stalled || info.Last_data_sent < answerTime)
 }
 
 // Drop makes the socket's last close reset the connection, which frees the kernel's memory.
