@@ -116,6 +116,7 @@ func (r *run) together() {
 		WithNeeds(r.checks, func(c *Check) bool { return c.Vital }),
 		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 1 }),
 		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 2 }),
+		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 3 }),
 	}
 	slots := make(chan struct{}, r.workers())
 	var all sync.WaitGroup

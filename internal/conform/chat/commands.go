@@ -46,10 +46,9 @@ var commands = []*conform.Check{
 		TestServer: noArgumentTaken,
 	},
 	{
-		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 2,
+		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 3, // after unknown-command, because the answer may be that error
 		Title:      "`joke` is answered with `joke` and a joke in one line",
 		Hint:       "Join the lines of a joke. A client would take the text after the first LF for another line.",
-		Needs:      []string{"unknown-command"},
 		TestServer: joke,
 	},
 	{

@@ -20,6 +20,8 @@ class Client(socketserver.StreamRequestHandler):
         with contextlib.suppress(OSError):
             if slip == "small queue" and self.sent > 256:
                 self.request.shutdown(2)
+            elif slip == "drop " + line.split()[0]:
+                self.held = ""
             elif slip != "hold " + line.split()[0]:
                 self.wfile.write(self.held.encode())
                 self.held = ""
@@ -125,6 +127,15 @@ func TestSlips(t *testing.T) {
 		r := runAlone(t, c.id, conform.Options{Address: startScript(t, careless, c.slip), Dialect: c.dialect})
 		if r.Status != c.status || !strings.Contains(r.Message+r.Cause, c.says) {
 			t.Errorf("%+v: %s: %s", c, r.Status, r.Message)
+		}
+	}
+}
+
+func TestJokeNeedsNoOtherCommand(t *testing.T) {
+	t.Parallel()
+	for _, r := range run(t, chat.Checks(), conform.Options{Address: startScript(t, careless, "drop cmderr"), Only: []string{"unknown-command", "joke"}}).Results {
+		if r.Check.ID == "joke" && r.Status != conform.Passed {
+			t.Errorf("%s: %s", r.Status, r.Message)
 		}
 	}
 }
