@@ -256,3 +256,6 @@ func (t *ClientT) enter(keys string) {
 		t.Fail(BrokeOff, "to accept typed input", "%v", err)
 	}
 }
+
+// SinceTyped returns what the program has shown since the last key.
+func (t *ClientT) SinceTyped() string { return t.Screen()[t.typedAt:] }

@@ -29,14 +29,14 @@ func loggingIn() []*conform.Check {
 		},
 		{
 			ID: lateID, Rule: proto.P43, Step: stepLogin, Points: 2, Needs: needRefused, TestClient: lateAnswer,
-			Title: "The client waits for an answer that comes after a second",
+			Title: "The client waits for an answer that takes more than a second",
 			Hint: "The socket has a short timeout, which the client takes for an answer or for EOF. It then takes the late answer for that of the next " +
 				"command.",
 		},
 		{
 			ID: "client-byte-by-byte", Rule: proto.P6, Step: stepLogin, Points: 1, Needs: and(needSegments, lateID), TestClient: byteByByte,
 			Title: "An answer that arrives byte by byte is one answer",
-			Hint:  "The client takes the result of one recv() for one answer. A segment is not a line: read until there is a line feed.",
+			Hint:  "The client stops reading after a few calls of recv(), or when nothing comes for a moment. Read until there is a line feed.",
 		},
 		{
 			ID: "client-cut-off", Rule: proto.P7, Step: stepLogin, Points: 2, Needs: and(needLogin, reconnectID), TestClient: cutOff,
@@ -147,11 +147,23 @@ func byteByByte(t *conform.ClientT) {
 	asksToLogIn(t, p)
 	p.SendParts(parts...)
 	t.Shows(from, refusal(t))
+	if !t.ByHand() {
+		t.Note("The next answer stalls for %v. Only a line feed ends it.", stall)
+		from = whenSettled(t)
+		asksToLogIn(t, p)
+		p.SendParts("logi")
+		t.Pause(stall)
+		p.Send("nerr " + taken)
+		t.Shows(from, refusal(t))
+	}
 	inStep(t, p)
 }
 
-// late is the delay of the late answer.
-const late = time.Second
+// These delays lie between the round timeouts that programs have. Otherwise chance would decide.
+const (
+	late  = 1250 * time.Millisecond // before an answer
+	stall = 750 * time.Millisecond  // within one
+)
 
 func lateAnswer(t *conform.ClientT) {
 	p := connected(t)
@@ -186,7 +198,14 @@ func cmderr(t *conform.ClientT) {
 	whenSettled(t)
 	menu := t.Screen() // may show the state, which is no error
 	asks := func() { asksToLogIn(t, p) }
+	afresh := func() {
+		p = connected(t)
+		whenSettled(t)
+	}
 	unlikeSuccess := func(shown string) bool {
+		if p.IsEnded() { // it may disconnect after an answer that it does not expect
+			afresh()
+		}
 		success := react(t, p, asks, "loginok").all
 		if own(shown, menu+success) != "" {
 			return true
@@ -195,8 +214,7 @@ func cmderr(t *conform.ClientT) {
 			return false
 		}
 		t.Note("The program may show old errors again, so a new copy of it gets only “loginok”.")
-		p = connected(t)
-		whenSettled(t)
+		afresh()
 		return own(shown, menu+react(t, p, asks, "loginok").all) != ""
 	}
 	if t.ByHand() {

@@ -222,7 +222,7 @@ const (
 	taken   = "username already in use"
 	noName  = "incorrect username format"
 	nobody  = "incorrect recipient"
-	blocked = "spam, blocked for 7 s"
+	blocked = "spam, blocked for 1 s"
 )
 
 // inStep proves with a refused login that the program assigns the next answer to the
@@ -236,8 +236,9 @@ func inStep(t *conform.ClientT, p *conform.Peer) {
 	if refusal(t) == taken || t.ByHand() {
 		return
 	}
-	// Its own words may be the same for any answer but “loginok”.
-	if strings.Contains(react(t, p, func() { asksToLogIn(t, p) }, "loginok").after, refusal(t)) {
+	// Its own words may be the same for any answer but “loginok”. If it is out of step, they can come before our answer.
+	shown := react(t, p, func() { asksToLogIn(t, p) }, "loginok")
+	if strings.Contains(shown.after+t.SinceTyped(), refusal(t)) {
 		t.Fail(conform.NotShown, "to show that the login was accepted", "after “loginok” it showed %s, as after a refusal", conform.Quote(refusal(t)))
 	}
 }

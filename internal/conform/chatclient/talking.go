@@ -2,6 +2,7 @@ package chatclient
 
 import (
 	"strings"
+	"time"
 
 	"parley/internal/conform"
 	"parley/proto"
@@ -76,7 +77,10 @@ func publicUTF8(t *conform.ClientT) {
 func publicRefused(t *conform.ClientT) {
 	p := loggedIn(t)
 	text := t.Text("too much")
+	var block time.Duration
 	showsReasons(t, p, func() {
+		t.Pause(block) // a program may hold messages back until the block has ended
+		block = late
 		t.Choose("public", text)
 		p.Expect(aMessage) // client-public covers the line
 	}, "msgok 3", "msgerr "+blocked)

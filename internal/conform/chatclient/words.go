@@ -98,22 +98,36 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 	if words == "" || own(first.after, menu) == "" { // its question and its menu may share a line
 		t.Fail(conform.NotShown, "to show the reason", "it showed only its menu")
 	}
-	if !strings.Contains(again.all, words) {
+	isLogin := len(refused) > 1 // no other command has two reasons
+	repeats := strings.Contains(again.all, words)
+	if !repeats && isLogin && own(bare(again.after), usual) != "" {
+		repeats = strings.Contains(secondRefusal(t), words)
+	}
+	if !repeats {
 		t.Fail(conform.NotShown, "to show the whole reason each time", "it showed %s, but not when the same answer came again", conform.Quote(words))
 	}
 	t.Learn(words)
-	if len(refused) > 1 && own(first.all, last.all) == "" {
+	if isLogin && own(first.all, last.all) == "" && own(last.after, usual+first.all) == "" {
 		t.Overlook(conform.Habit{Says: "the missing reasons of refusals"})
 		t.Fail(conform.NotShown, "to show the reason", "it showed %s, whatever the reason was", conform.Quote(words))
 	}
 	t.Remark("it shows reasons in its own words, such as %s", conform.Quote(words))
 }
 
+// secondRefusal returns what a new copy of the program shows when its second login is refused too.
+func secondRefusal(t *conform.ClientT) string {
+	t.Note("The words may change after a login, so a new copy of the program gets only refusals.")
+	p := connected(t)
+	ask := func() { asksToLogIn(t, p) }
+	react(t, p, ask, "loginerr "+taken)
+	return react(t, p, ask, "loginerr "+taken).all
+}
+
 // without returns a function that removes from a refusal what other checks may not see with it. They
 // have other names, and a thread that reads may print into any line of the menu.
 func without(name string, menus ...string) func(shown string) string {
 	const most = 50 // lines of a menu
-	pairs := []string{name, "\n"}
+	var pairs []string
 	for _, menu := range menus {
 		lines := strings.Split(menu, "\n")
 		for _, line := range lines[max(0, len(lines)-most):] {
@@ -122,7 +136,8 @@ func without(name string, menus ...string) func(shown string) string {
 			}
 		}
 	}
-	return strings.NewReplacer(pairs...).Replace
+	anyCase, lines := regexp.MustCompile("(?i)"+regexp.QuoteMeta(name)), strings.NewReplacer(pairs...)
+	return func(shown string) string { return anyCase.ReplaceAllString(lines.Replace(shown), "\n") }
 }
 
 func reasonOf(refusal string) string {

@@ -1,0 +1,80 @@
+package chatclient_test
+
+import (
+	"testing"
+
+	"parley/internal/conform"
+)
+
+// styled is a client at step 6 with the style that its argument names. It shows refusals in its own words.
+const styled = `
+import contextlib, socket, sys, time
+style, state, blocked_until = sys.argv[1], "anonymous", 0
+def ask(command):
+    global is_behind
+    began = time.time()
+    conn.sendall(command.encode() + b"\n")
+    line = conn.recv(99)
+    assert style != "impatient" or time.time() - began < 1.1
+    is_behind = style == "out of step" and line[-1:] != b"\n"
+    conn.settimeout(0.3 if style == "until silence" else None)
+    with contextlib.suppress(socket.timeout):
+        while line[-1:] != b"\n" and (byte := conn.recv(1)):
+            line += byte
+    conn.settimeout(None)
+    return line.decode().strip()
+def refusal(name, is_taken):
+    if style == "more for one reason":
+        return "Refused." + "\nUse letters." * (not is_taken)
+    more = {"with the state": "You are still " + state, "with a capital": "Sorry, " + name.capitalize()}
+    return ("Taken. " if is_taken else "Invalid. ") + more.get(style, "")
+while choice := input("> "):
+    if choice == "1":
+        conn = socket.create_connection((sys.argv[2], sys.argv[3]))
+        ask("sync")
+    elif choice == "2":
+        conn.close()
+    elif choice == "3" and is_behind: # it shows an old answer before the new one is sent
+        print(refusal(name := input("Name: "), True), flush=True)
+        time.sleep(0.02)
+        conn.sendall(f"login {name}\n".encode())
+    elif choice == "3":
+        answer = ask("login " + (name := input("Name: ")))
+        if answer == "loginok":
+            state = "authorized"
+        elif answer.startswith("loginerr"):
+            print(refusal(name, answer.endswith("in use")))
+        else:
+            print("Unexpected:", answer)
+            conn.close()
+    elif choice == "4" and (text := input("Text: ")) and time.time() > blocked_until:
+        print(answer := ask("msg " + text))
+        if "blocked" in answer:
+            blocked_until = time.time() + int(answer.split()[-2])
+`
+
+func TestStyles(t *testing.T) {
+	for style, c := range map[string]struct {
+		check string
+		fails bool
+	}{
+		"with the state":      {"client-segments", false},
+		"with a capital":      {"client-segments", false},
+		"more for one reason": {"client-login-refused", false},
+		"ends at cmderr":      {"client-cmderr", false},
+		"obeys a block":       {"client-public-refused", false},
+		"out of step":         {"client-segments", true},
+		"impatient":           {"client-late-answer", true},
+		"until silence":       {"client-byte-by-byte", true},
+	} {
+		t.Run(style, func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{Programs: started(t, "python3", "-c", styled, style, "{host}", "{port}"), Step: 6, Seed: 1, Only: []string{c.check}}
+			for _, r := range run(t, opts).Results {
+				if r.Check.ID == c.check && (r.Status == conform.Skipped || (r.Status == conform.Failed) != c.fails) {
+					t.Error(describe(r))
+				}
+			}
+		})
+	}
+}
