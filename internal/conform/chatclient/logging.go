@@ -204,6 +204,7 @@ func cmderr(t *conform.ClientT) {
 	}
 	unlikeSuccess := func(shown string) bool {
 		if p.IsEnded() { // it may disconnect after an answer that it does not expect
+			connectsAgain(t)
 			afresh()
 		}
 		success := react(t, p, asks, "loginok").all

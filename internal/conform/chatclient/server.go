@@ -236,9 +236,12 @@ func inStep(t *conform.ClientT, p *conform.Peer) {
 	if refusal(t) == taken || t.ByHand() {
 		return
 	}
-	// Its own words may be the same for any answer but “loginok”. If it is out of step, they can come before our answer.
-	shown := react(t, p, func() { asksToLogIn(t, p) }, "loginok")
-	if strings.Contains(shown.after+t.SinceTyped(), refusal(t)) {
+	// Its own words may be the same for any answer but “loginok”.
+	shown := react(t, p, func() { asksToLogIn(t, p) }, "loginok").after
+	if own(shown, strings.TrimSuffix(t.Screen(), shown)) == "" { // out of step, it can react before our answer
+		shown += t.SinceTyped()
+	}
+	if strings.Contains(shown, refusal(t)) {
 		t.Fail(conform.NotShown, "to show that the login was accepted", "after “loginok” it showed %s, as after a refusal", conform.Quote(refusal(t)))
 	}
 }

@@ -9,7 +9,7 @@ import (
 // styled is a client at step 6 with the style that its argument names. It shows refusals in its own words.
 const styled = `
 import contextlib, socket, sys, time
-style, state, blocked_until = sys.argv[1], "anonymous", 0
+style, state, blocked_until, last = sys.argv[1], "anonymous", 0, ""
 def ask(command):
     global is_behind
     began = time.time()
@@ -26,6 +26,8 @@ def ask(command):
 def refusal(name, is_taken):
     if style == "more for one reason":
         return "Refused." + "\nUse letters." * (not is_taken)
+    if style == "more the second time":
+        return "Refused." + "\nAgain!" * bool(last)
     more = {"with the state": "You are still " + state, "with a capital": "Sorry, " + name.capitalize()}
     return ("Taken. " if is_taken else "Invalid. ") + more.get(style, "")
 while choice := input("> "):
@@ -39,13 +41,20 @@ while choice := input("> "):
         time.sleep(0.02)
         conn.sendall(f"login {name}\n".encode())
     elif choice == "3":
-        answer = ask("login " + (name := input("Name: ")))
-        if answer == "loginok":
-            state = "authorized"
+        name = input("Name: ")
+        if style == "recalls the last":
+            print(last * last.startswith("Taken"), flush=True)
+            time.sleep(0.02)
+        answer = ask("login " + name)
+        if style == "renames anyway" and state == "authorized":
+            print("Renamed.")
+        elif answer == "loginok":
+            print(state := "authorized")
         elif answer.startswith("loginerr"):
-            print(refusal(name, answer.endswith("in use")))
+            print(last := refusal(name, answer.endswith("in use")))
         else:
             print("Unexpected:", answer)
+            assert style != "crashes at cmderr"
             conn.close()
     elif choice == "4" and (text := input("Text: ")) and time.time() > blocked_until:
         print(answer := ask("msg " + text))
@@ -58,14 +67,18 @@ func TestStyles(t *testing.T) {
 		check string
 		fails bool
 	}{
-		"with the state":      {"client-segments", false},
-		"with a capital":      {"client-segments", false},
-		"more for one reason": {"client-login-refused", false},
-		"ends at cmderr":      {"client-cmderr", false},
-		"obeys a block":       {"client-public-refused", false},
-		"out of step":         {"client-segments", true},
-		"impatient":           {"client-late-answer", true},
-		"until silence":       {"client-byte-by-byte", true},
+		"with the state":       {"client-segments", false},
+		"with a capital":       {"client-segments", false},
+		"more for one reason":  {"client-login-refused", false},
+		"crashes at cmderr":    {"client-cmderr", true},
+		"more the second time": {"client-login-refused", true},
+		"renames anyway":       {"client-login-refused", true},
+		"recalls the last":     {"client-segments", false},
+		"closes at cmderr":     {"client-cmderr", false},
+		"obeys a block":        {"client-public-refused", false},
+		"out of step":          {"client-segments", true},
+		"impatient":            {"client-late-answer", true},
+		"until silence":        {"client-byte-by-byte", true},
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()

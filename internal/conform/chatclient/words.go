@@ -100,34 +100,50 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 	}
 	isLogin := len(refused) > 1 // no other command has two reasons
 	repeats := strings.Contains(again.all, words)
-	if !repeats && isLogin && own(bare(again.after), usual) != "" {
-		repeats = strings.Contains(secondRefusal(t), words)
+	if !repeats && isLogin && own(bare(again.after), usual) != "" { // the words may depend on the state
+		shown := logins(t, takenAnswer, takenAnswer, "loginok", "loginok")
+		repeats = strings.Contains(shown[1], words) && own(bare(again.after), usual+shown[3]) != ""
+	} else if !repeats && !isLogin { // they may announce the end of a block
+		t.Pause(late)
+		repeats = strings.Contains(t.SinceTyped(), words)
 	}
 	if !repeats {
 		t.Fail(conform.NotShown, "to show the whole reason each time", "it showed %s, but not when the same answer came again", conform.Quote(words))
 	}
 	t.Learn(words)
-	if isLogin && own(first.all, last.all) == "" && own(last.after, usual+first.all) == "" {
+	if isLogin && own(first.all, last.all) == "" && !addsReason(t, last.after, usual+first.all) {
 		t.Overlook(conform.Habit{Says: "the missing reasons of refusals"})
 		t.Fail(conform.NotShown, "to show the reason", "it showed %s, whatever the reason was", conform.Quote(words))
 	}
 	t.Remark("it shows reasons in its own words, such as %s", conform.Quote(words))
 }
 
-// secondRefusal returns what a new copy of the program shows when its second login is refused too.
-func secondRefusal(t *conform.ClientT) string {
-	t.Note("The words may change after a login, so a new copy of the program gets only refusals.")
-	p := connected(t)
-	ask := func() { asksToLogIn(t, p) }
-	react(t, p, ask, "loginerr "+taken)
-	return react(t, p, ask, "loginerr "+taken).all
+// addsReason reports whether the reaction to the second reason has more than the known text. It must
+// not come from the number of attempts.
+func addsReason(t *conform.ClientT, shown, known string) bool {
+	return own(shown, known) != "" && own(shown, known+logins(t, takenAnswer, takenAnswer)[1]) != ""
+}
+
+const takenAnswer = "loginerr " + taken
+
+// logins returns what a new copy of the program shows for each of these answers, as far as it gets.
+func logins(t *conform.ClientT, answers ...string) []string {
+	t.Note("For comparison, a new copy of the program gets the answers in another order.")
+	shown := make([]string, len(answers))
+	t.Manages(func() {
+		p := connected(t)
+		for i, answer := range answers {
+			shown[i] = react(t, p, func() { asksToLogIn(t, p) }, answer).all
+		}
+	})
+	return shown
 }
 
 // without returns a function that removes from a refusal what other checks may not see with it. They
 // have other names, and a thread that reads may print into any line of the menu.
 func without(name string, menus ...string) func(shown string) string {
 	const most = 50 // lines of a menu
-	var pairs []string
+	pairs := []string{name, "\n"}
 	for _, menu := range menus {
 		lines := strings.Split(menu, "\n")
 		for _, line := range lines[max(0, len(lines)-most):] {
@@ -136,8 +152,8 @@ func without(name string, menus ...string) func(shown string) string {
 			}
 		}
 	}
-	anyCase, lines := regexp.MustCompile("(?i)"+regexp.QuoteMeta(name)), strings.NewReplacer(pairs...)
-	return func(shown string) string { return anyCase.ReplaceAllString(lines.Replace(shown), "\n") }
+	anyCase, remove := regexp.MustCompile("(?i)"+regexp.QuoteMeta(name)), strings.NewReplacer(pairs...)
+	return func(shown string) string { return remove.Replace(anyCase.ReplaceAllLiteralString(shown, name)) }
 }
 
 func reasonOf(refusal string) string {

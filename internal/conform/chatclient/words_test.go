@@ -39,3 +39,10 @@ func TestDiffer(t *testing.T) {
 		}
 	}
 }
+
+// A program that echoes keys has the line "3" in its menu.
+func TestMenuSplitsNoName(t *testing.T) {
+	if got := without("alicex3y", "3\n")("Sorry, Alicex3y."); got != "Sorry, \n." {
+		t.Errorf("got %q", got)
+	}
+}
