@@ -23,6 +23,7 @@ func react(t *conform.ClientT, p *conform.Peer, ask func(), answer string) react
 	from := len(t.Screen())
 	ask()
 	answered := len(t.Screen())
+	p.LetRead() // the rest of an earlier answer; otherwise chance decides whether this one joins it
 	p.Send(answer)
 	t.Settled(answered)
 	return reaction{t.Screen()[from:], t.Screen()[answered:]}
