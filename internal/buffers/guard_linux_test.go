@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 	"testing/fstest"
@@ -50,26 +51,34 @@ func TestBudgetAndPause(t *testing.T) {
 	}
 }
 
-// withInput returns our end of a connection with so many unread bytes, and its port.
-func withInput(t *testing.T, size int) (ours net.Conn, port int) {
+// connection returns both ends of a connection, and our port.
+func connection(t *testing.T) (ours, theirs net.Conn, port int) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	theirs, err := net.Dial("tcp", ln.Addr().String())
+	theirs, err = net.Dial("tcp", ln.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer theirs.Close()
+	t.Cleanup(func() { theirs.Close() })
 	if ours, err = ln.Accept(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ours.Close() })
+	return ours, theirs, ln.Addr().(*net.TCPAddr).Port
+}
+
+// withInput returns our end of a connection with so many unread bytes, and its port.
+func withInput(t *testing.T, size int) (ours net.Conn, port int) {
+	t.Helper()
+	ours, theirs, port := connection(t)
+	defer theirs.Close()
 	theirs.Write(make([]byte, size+1))
 	ours.Read(make([]byte, 1)) // it came as one segment
-	return ours, ln.Addr().(*net.TCPAddr).Port
+	return ours, port
 }
 
 // Rules: P-74
@@ -109,5 +118,21 @@ func TestSocketsOfOthersCount(t *testing.T) {
 	_, port := withInput(t, 20_000)
 	if n := shed(sockets(), usage{limit: 80_000, sockets: 70_000}, []int{port}); n != 1 {
 		t.Errorf("%d resets", n)
+	}
+}
+
+// Rules: P-74
+func TestPeerThatTakesNothingIsStuck(t *testing.T) {
+	ours, _, port := connection(t)
+	stuck := func(s socket) bool { return s.stuck && portOf(s.fd) == port }
+	go ours.Write(make([]byte, 32<<20))
+	tick, deadline := time.Tick(50*time.Millisecond), time.Now().Add(time.Minute)
+	for !slices.ContainsFunc(sockets(), stuck) { // the kernel has no event for it
+		if (<-tick).After(deadline) {
+			t.Fatal("it never counts as stuck")
+		}
+	}
+	if _, port = withInput(t, 10_000); slices.ContainsFunc(sockets(), stuck) {
+		t.Error("unread input counts as stuck")
 	}
 }
