@@ -50,8 +50,8 @@ func loggingIn() []*conform.Check {
 		},
 		{
 			ID: "client-cmderr", Rule: proto.P30, Step: stepLogin, Points: 2, Needs: and(needRefused, reconnectID), TestClient: cmderr,
-			Title: "If the server does not support a command, the client continues",
-			Hint:  "An unexpected answer ends the client, or the client keeps waiting for “ok”.",
+			Title: "If the server does not support a command, the client shows an error and continues",
+			Hint:  "An unexpected answer ends the client, or the client keeps waiting for “ok”. Or it takes the error for an empty inbox.",
 		},
 		{
 			ID: beforeModeokID, Rule: proto.P44, Step: stepLogin, Points: 2, Needs: needSegments, TestClient: beforeModeok,
@@ -238,6 +238,27 @@ func cmderr(t *conform.ClientT) {
 		}
 	}
 	connectsAgain(t)
+	if t.Step() >= stepInbox && !t.ByHand() && t.Offers("inbox") {
+		showsMissingInbox(t)
+	}
+}
+
+// showsMissingInbox checks that a server without an inbox does not look like an empty inbox.
+func showsMissingInbox(t *conform.ClientT) {
+	t.Note("A new copy of the program gets an empty inbox, and then an error for the same command.")
+	var known string
+	if !t.Manages(func() { // the checks of the inbox judge this part
+		p := loggedIn(t)
+		ask := func() { asksSomehow(t, p, "inbox") }
+		react(t, p, ask, "inbox 0")
+		known = t.Screen()
+		react(t, p, ask, unsupported)
+	}) {
+		return
+	}
+	if !t.Await(t.Timeout(), func() bool { return own(t.Screen()[len(known):], known) != "" }) {
+		t.FailBecause("it hides that the server has no inbox", conform.NotShown, "to show an error", "it showed nothing new after “%s”", unsupported)
+	}
 }
 
 func beforeModeok(t *conform.ClientT) {

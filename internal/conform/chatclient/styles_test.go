@@ -6,7 +6,7 @@ import (
 	"parley/internal/conform"
 )
 
-// styled is a client at step 6 with the style that its argument names. It shows refusals in its own words.
+// styled is a part of a client, with the style that its argument names. It shows refusals in its own words.
 const styled = `
 import contextlib, socket, sys, time
 style, state, blocked_until, last = sys.argv[1], "anonymous", 0, ""
@@ -56,6 +56,12 @@ while choice := input("> "):
             print("Unexpected:", answer)
             assert style != "crashes at cmderr"
             conn.close()
+    elif choice == "6":
+        print("No messages." if ask("inbox") == "inbox 0" or style == "hides a missing inbox" else "No inbox.")
+    elif choice == "5":
+        print(ask("privmsg " + input("To: ") + " " + input("Text: ")))
+    elif choice == "7":
+        print(ask("users"))
     elif choice == "4" and (text := input("Text: ")) and time.time() > blocked_until:
         print(answer := ask("msg " + text))
         if "blocked" in answer:
@@ -67,22 +73,23 @@ func TestStyles(t *testing.T) {
 		check string
 		fails bool
 	}{
-		"with the state":       {"client-segments", false},
-		"with a capital":       {"client-segments", false},
-		"more for one reason":  {"client-login-refused", false},
-		"crashes at cmderr":    {"client-cmderr", true},
-		"more the second time": {"client-login-refused", true},
-		"renames anyway":       {"client-login-refused", true},
-		"recalls the last":     {"client-segments", false},
-		"closes at cmderr":     {"client-cmderr", false},
-		"obeys a block":        {"client-public-refused", false},
-		"out of step":          {"client-segments", true},
-		"impatient":            {"client-late-answer", true},
-		"until silence":        {"client-byte-by-byte", true},
+		"with the state":        {"client-segments", false},
+		"with a capital":        {"client-segments", false},
+		"more for one reason":   {"client-login-refused", false},
+		"crashes at cmderr":     {"client-cmderr", true},
+		"more the second time":  {"client-login-refused", true},
+		"renames anyway":        {"client-login-refused", true},
+		"recalls the last":      {"client-segments", false},
+		"closes at cmderr":      {"client-cmderr", false},
+		"hides a missing inbox": {"client-cmderr", true},
+		"obeys a block":         {"client-public-refused", false},
+		"out of step":           {"client-segments", true},
+		"impatient":             {"client-late-answer", true},
+		"until silence":         {"client-byte-by-byte", true},
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
-			opts := conform.Options{Programs: started(t, "python3", "-c", styled, style, "{host}", "{port}"), Step: 6, Seed: 1, Only: []string{c.check}}
+			opts := conform.Options{Programs: started(t, "python3", "-c", styled, style, "{host}", "{port}"), Step: 9, Seed: 1, Only: []string{c.check}}
 			for _, r := range run(t, opts).Results {
 				if r.Check.ID == c.check && (r.Status == conform.Skipped || (r.Status == conform.Failed) != c.fails) {
 					t.Error(describe(r))
