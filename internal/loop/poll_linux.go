@@ -226,6 +226,8 @@ func (s *sock) close(_ bool, closed func()) {
 	s.poller.socks[s.fd] = nil
 	if p, ok := s.conn.peer.(interface{ FollowTail(fd uintptr) }); ok && hasBytes(s.fd, unix.SIOCOUTQ) {
 		p.FollowTail(uintptr(s.fd))
+	} else {
+		wire.DropInput(uintptr(s.fd))
 	}
 	closeFD(s.fd)
 	closed()

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -80,8 +81,8 @@ func TestListenerThatEpollRefuses(t *testing.T) {
 	}
 }
 
-func descriptorOf(ln *net.TCPListener) (n int) {
-	raw, _ := ln.SyscallConn()
+func descriptorOf(socket syscall.Conn) (n int) {
+	raw, _ := socket.SyscallConn()
 	raw.Control(func(fd uintptr) { n = int(fd) })
 	return n
 }

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -98,6 +99,20 @@ func (t *Tail) Close() { _ = unix.Close(t.fd) }
 // output in flight only for timeout, instead of 100 s. Each segment can hold a page; see [Pieces].
 func Abandon(fd uintptr, timeout time.Duration) {
 	_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
+	DropInput(fd)
+}
+
+// DropInput makes the close of a socket a reset if it holds input. The kernel does that for unread
+// input, but can keep input behind a missing segment (decision 43).
+func DropInput(fd uintptr) {
+	if held, _ := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MEMINFO); held == 0 { // its first number is for input
+		return
+	}
+	// In other states, nothing is missing: the peer's FIN has arrived, which takes memory too.
+	receiving := []uint8{unix.BPF_TCP_ESTABLISHED, unix.BPF_TCP_FIN_WAIT1, unix.BPF_TCP_FIN_WAIT2}
+	if info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO); err == nil && slices.Contains(receiving, info.State) {
+		(&Tail{int(fd)}).Drop()
+	}
 }
 
 // This much in flight makes no tail. Nearly every connection ends with some.
