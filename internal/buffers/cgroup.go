@@ -1,7 +1,6 @@
 package buffers
 
 import (
-	"fmt"
 	"math"
 	"path/filepath"
 	"strconv"
@@ -25,9 +24,14 @@ func tightest(mount, memberships string) (found Cgroup) {
 	return found
 }
 
+// limit returns at which size the kernel kills the server, or slows it down to a halt.
 func (c Cgroup) limit() (bytes int64, ok bool) {
-	_, err := fmt.Sscan(read(filepath.Join(string(c), "memory.max")), &bytes) // "max" is no limit
-	return bytes, err == nil
+	for _, file := range []string{"memory.max", "memory.high"} {
+		if n := number(read(filepath.Join(string(c), file)), ""); n > 0 && (!ok || n < bytes) { // "max" is no limit
+			bytes, ok = n, true
+		}
+	}
+	return bytes, ok
 }
 
 // usage is the memory of a cgroup that the kernel cannot reclaim, in bytes.

@@ -15,11 +15,13 @@ import (
 func TestCgroupWithTheLowestLimit(t *testing.T) {
 	mount := t.TempDir()
 	err := os.CopyFS(mount, fstest.MapFS{
-		"pod/memory.max":     {Data: []byte("1000\n")},
-		"pod/memory.stat":    {Data: []byte("anon_thp 9\nanon 100\nfile 500\nsock 300\nshmem 20\nslab_unreclaimable 3\n")},
-		"pod/a/memory.max":   {Data: []byte("2000\n")},
-		"pod/b:c/memory.max": {Data: []byte("500\n")},
-		"free/memory.max":    {Data: []byte("max\n")},
+		"pod/memory.max":      {Data: []byte("1000\n")},
+		"pod/memory.stat":     {Data: []byte("anon_thp 9\nanon 100\nfile 500\nsock 300\nshmem 20\nslab_unreclaimable 3\n")},
+		"pod/a/memory.max":    {Data: []byte("2000\n")},
+		"pod/b:c/memory.max":  {Data: []byte("500\n")},
+		"pod/b:c/memory.high": {Data: []byte("3000\n")},
+		"slow/memory.high":    {Data: []byte("500\n")},
+		"free/memory.max":     {Data: []byte("max\n")},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -29,6 +31,9 @@ func TestCgroupWithTheLowestLimit(t *testing.T) {
 		if got := tightest(mount, own); got != Cgroup(want) {
 			t.Errorf("%q: got %q, want %q", own, got, want)
 		}
+	}
+	if got, _ := tightest(mount, "0::/slow\n").limit(); got != 500 {
+		t.Errorf("with memory.high, the limit is %d", got)
 	}
 	if got, _ := tightest(pod, "0::/\n").usage(); got != (usage{limit: 1000, sockets: 300, other: 123}) {
 		t.Errorf("inside a container: %+v", got)
