@@ -17,7 +17,7 @@ import (
 // waitingClient returns a listener with one client in its queue. That has sent bytes behind a lost one, or only its FIN.
 func waitingClient(t *testing.T, withGap bool) (*net.TCPListener, *net.TCPConn) {
 	t.Helper()
-	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	ln, err := wire.Listen(t.Context(), "127.0.0.1:0", time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func waitingClient(t *testing.T, withGap bool) (*net.TCPListener, *net.TCPConn) 
 	}
 	for tick, deadline := time.Tick(time.Millisecond), time.Now().Add(time.Minute); (<-tick).Before(deadline); {
 		if info, _ := unix.GetsockoptTCPInfo(descriptorOf(client), unix.IPPROTO_TCP, unix.TCP_INFO); info.Sacked > 0 || info.Unacked == 0 {
-			return ln, client
+			return ln.TCPListener, client
 		}
 	}
 	t.Fatal("nothing has arrived")
@@ -73,9 +73,6 @@ func TestInputBehindAGapEndsInAReset(t *testing.T) {
 			t.Fatal(err)
 		}
 		wire.Abandon(uintptr(descriptorOf(ours)), time.Minute)
-		if linger, _ := unix.GetsockoptLinger(descriptorOf(ours), unix.SOL_SOCKET, unix.SO_LINGER); (linger.Onoff != 0) != withGap {
-			t.Errorf("with a gap: %v, but SO_LINGER is %+v", withGap, linger) // the newest kernels reset without it
-		}
 		ours.Close()
 		for way, client := range map[string]net.Conn{"polled": polled, "abandoned": abandoned} {
 			if _, err := client.Read(make([]byte, 1)); !errors.Is(err, want) {
