@@ -30,20 +30,6 @@ var names = []*conform.Check{
 		TestServer: speaksWithoutLogin,
 	},
 	{
-		ID: "given-name-new", Rule: proto.P20, Step: answersFrom, Points: 1, Strict: true,
-		Title:      "The numbers in given names increase and are never reused",
-		Hint:       "Use a counter that only increases, not the size of the collection.",
-		Needs:      []string{"msg-given-name"},
-		TestServer: givenNameNew,
-	},
-	{
-		ID: "given-name-skips-taken", Rule: proto.P20, Phase: conform.Alone, Step: loginFrom, Points: 1, Strict: true,
-		Title:      "Given names are unique: numbers of names in use are skipped",
-		Hint:       "Somebody may have logged in as Anonymous7. Increase the number until the name is free.",
-		Needs:      []string{"msg-given-name", "login"},
-		TestServer: givenNameSkipsTaken,
-	},
-	{
 		ID: "name-characters", Rule: proto.P21, Also: []proto.Rule{proto.P22}, Step: loginFrom, Points: 1,
 		Title: "A name may have capitals, small letters and digits in any order",
 		Hint:  "Each character must be a letter or a digit. There is no other condition, not even for the first one.",
@@ -433,9 +419,15 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 			}
 			return ""
 		}))
+		if lineWith(t, bob, text) == "" {
+			t.FailBecause("a refused login removes the owner of the name", conform.Timeout, "alice's message to bob", "it did not come")
+		}
 	}
-	t.Note("Alice still has her name.")
+	t.Note("Alice still has her name, and carol can try again.")
 	login(carol, alice.Name, inUse)
+	carol.Send("login not a name")
+	answer(t, carol)
+	login(carol, t.Name("dave"), "loginok")
 }
 
 // raceRounds is how often to repeat a race, because the time between checking and taking

@@ -103,8 +103,8 @@ var private = []*conform.Check{
 	},
 	{
 		ID: "privmsg-to-one-who-left", Rule: proto.P52, Also: []proto.Rule{proto.P11}, Phase: conform.Alone, Step: leavesFrom, Points: 1,
-		Title:      "A departed client is no longer a valid recipient",
-		Hint:       "Remove a client and its name from the collection when its read loop ends for any reason, in `finally`.",
+		Title:      "A departed client is no longer a valid recipient, but the others still are",
+		Hint:       "Remove a client and its name from the collection when its read loop ends for any reason, in `finally`. With two lists, remove it from both.",
 		Needs:      []string{"privmsg-unknown-recipient"},
 		TestServer: privmsgToOneWhoLeft,
 	},
@@ -192,7 +192,7 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 func privmsgWholeText(t *conform.ServerT) {
 	peers := members(t, "alice", "Bob") // a server may look only for names in small letters
 	alice, bob := peers[0], peers[1]
-	for _, text := range []string{t.Text("several words, AND"), t.Text("two  spaces  and"), t.Text("privmsg " + bob.Name)} {
+	for _, text := range []string{t.Text("several words, AND"), t.Text("two  spaces  and"), t.Text("privmsg " + bob.Name), oneWord(t)} {
 		alice.Send(privmsg(bob.Name, text))
 		bob.Expect(conform.Exactly(privmsg(alice.Name, text)).Because(func(got string) string {
 			if got == privmsg(alice.Name, strings.Join(strings.Fields(text), " ")) {
@@ -389,7 +389,7 @@ func afterLeaving(t *conform.ServerT) time.Duration {
 }
 
 func privmsgToOneWhoLeft(t *conform.ServerT) {
-	peers := members(t, "alice", "bob")
+	peers := members(t, "alice", "bob", "carol")
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage) // notices of his departure, for example
 	bob.Close()
@@ -400,9 +400,22 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	for range t.Attempts("a message to bob to be refused", afterLeaving(t)) {
 		alice.Send(privmsg(bob.Name, t.Text("are you there?")))
 		if got = answer(t, alice); got == incorrectRecipient {
+			staysRecipient(t, alice, peers[2])
 			t.Survives()
 			return
 		}
 	}
 	t.Fail(conform.WrongLine, conform.Quote(incorrectRecipient+"\n"), "%v after bob had disconnected, alice got %s", afterLeaving(t), conform.Quote(got+"\n"))
+}
+
+// staysRecipient finds lists that a departure has put out of step. Other checks judge the form of the message.
+func staysRecipient(t *conform.ServerT, alice, carol *conform.Peer) {
+	word := t.Name("hello")
+	alice.Send(privmsg(carol.Name, t.Text(word)))
+	alice.Line(t.Timeout())
+	alice.Ignore()
+	carol.Send(t.Fence().Command) // in case the message lacks its flush
+	if lineWith(t, carol, word) == "" {
+		t.Fail(conform.Timeout, "alice's private message to carol, after bob has left", "it did not come")
+	}
 }

@@ -46,11 +46,25 @@ var public = []*conform.Check{
 		TestServer: msgCountWithoutSender,
 	},
 	{
-		ID: "msg-given-name", Rule: proto.P20, Also: []proto.Rule{proto.P50}, Step: answersFrom, Points: 1,
+		ID: "msg-given-name", Rule: proto.P20, Also: []proto.Rule{proto.P50}, Phase: conform.Alone, Step: answersFrom, Points: 1,
 		Title:      "A client without a login speaks under its own given name",
 		Hint:       "Assign a unique name to each connection when you accept it, with a counter that only increases.",
 		Needs:      []string{"msg-answered"},
 		TestServer: msgGivenName,
+	},
+	{
+		ID: "given-name-new", Rule: proto.P20, Phase: conform.Alone, Step: answersFrom, Points: 1, Strict: true,
+		Title:      "The numbers in given names increase and are never reused",
+		Hint:       "Use a counter that only increases, not the size of the collection.",
+		Needs:      []string{"msg-given-name"},
+		TestServer: givenNameNew,
+	},
+	{
+		ID: "given-name-skips-taken", Rule: proto.P20, Phase: conform.Alone, Step: loginFrom, Points: 1, Strict: true,
+		Title:      "Given names are unique: numbers of names in use are skipped",
+		Hint:       "Somebody may have logged in as Anonymous7. Increase the number until the name is free.",
+		Needs:      []string{"msg-given-name", "login"},
+		TestServer: givenNameSkipsTaken,
 	},
 	{
 		ID: "msg-sender-name", Rule: proto.P50, Also: []proto.Rule{proto.P22}, Step: loginFrom, Points: 1,
@@ -406,6 +420,9 @@ func msgGivenName(t *conform.ServerT) {
 	if names[0] == names[1] {
 		t.Fail(conform.WrongLine, "different names for bob and carol, who have not logged in", "both have the name %s", conform.Quote(names[0]))
 	}
+	if t.Step() >= leavesFrom {
+		nameStaysOwn(t, peers[0], peers[1], peers[2], names[1])
+	}
 	isOurs := regexp.MustCompile(`^Anonymous[1-9]\d*$`)
 	switch {
 	case isOurs.MatchString(names[0]):
@@ -413,6 +430,21 @@ func msgGivenName(t *conform.ServerT) {
 		t.Remark("its given names look like %s; those of parley look like Anonymous1", conform.Quote(names[0]))
 	default:
 		t.Fail(conform.WrongLine, "a name such as Anonymous1", "bob's name is %s", conform.Quote(names[0]))
+	}
+}
+
+// nameStaysOwn fails the check if a newcomer gets carol's name. Other checks judge all else after a departure.
+func nameStaysOwn(t *conform.ServerT, alice, bob, carol *conform.Peer, name string) {
+	t.Note("Bob leaves, and dave comes. Carol still has her name.")
+	bob.Leave()
+	t.Let(conform.Silence)
+	dave, text := t.Dial("dave"), t.Text("who is new?")
+	carol.Ignore()
+	dave.Ignore()
+	dave.TrySend("msg " + text + "\n")
+	if lineWith(t, alice, text) == "msg "+name+" "+text {
+		t.FailBecause("it makes names from the number of clients, which falls when one leaves", conform.WrongLine,
+			"different names for carol and dave", "both have the name %s", conform.Quote(name))
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 // careless has the slip that its argument names. "hold X" does not flush lines that begin with X.
 const careless = `
 import socketserver, sys, threading, contextlib
-slip, clients, lock = sys.argv[1], [], threading.RLock()
+slip, clients, ever, lock = sys.argv[1], [], [], threading.RLock()
 class Client(socketserver.StreamRequestHandler):
-    disable_nagle_algorithm, held, sent = True, "", 0
+    disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
     def send(self, line):
         self.held, self.sent = self.held + line + "\n" * (slip != "unended " + line.split()[0]), self.sent + 1
         with contextlib.suppress(OSError):
@@ -26,8 +26,9 @@ class Client(socketserver.StreamRequestHandler):
                 self.wfile.write(self.held.encode())
                 self.held = ""
     def handle(self):
-        self.name = "user%d" % self.client_address[1]
+        self.name = "user%d" % (len(clients) if slip == "count the clients" else self.client_address[1])
         clients.append(self)
+        ever.append(self)
         with contextlib.suppress(OSError):
             for line in self.rfile:
                 with lock:
@@ -36,6 +37,13 @@ class Client(socketserver.StreamRequestHandler):
             clients.remove(self)
     def answer(self, command, rest=""):
         if command == "login":
+            self.is_bad = not rest.isalnum() or self.is_bad and slip == "keep the flag"
+            if self.is_bad:
+                return "loginerr incorrect username format"
+            for owner in (c for c in clients if c.name == rest and not rest.startswith("user")):
+                if slip == "replace the owner":
+                    clients.remove(owner)
+                return "loginerr username already in use"
             self.name = rest
             return "loginok"
         if command == "msg":
@@ -43,9 +51,15 @@ class Client(socketserver.StreamRequestHandler):
         elif command == "privmsg":
             name, _, rest = rest.partition(" ")
             to = [c for c in clients[slip == "skip the first":] if c.name == name]
+            if slip == "parallel lists":
+                to = [ever[clients.index(c)] for c in to]
+            if slip == "alter private texts":
+                rest = rest.replace("%", "").encode("ascii", "replace").decode()
         else:
             return {"users": "users " + " ".join(c.name for c in clients), "joke": "joke Ha",
                     "help": "supported msg help"}.get(command, "cmderr command not supported")
+        if slip == "need two words" and " " not in rest:
+            return "cmderr command not supported"
         for c in to:
             c.send(f"{command} {self.name} {rest}")
             if slip == "msgok in the loop" and c != to[0]:
@@ -128,6 +142,30 @@ func TestSlips(t *testing.T) {
 		if r.Status != c.status || !strings.Contains(r.Message+r.Cause, c.says) {
 			t.Errorf("%+v: %s: %s", c, r.Status, r.Message)
 		}
+	}
+}
+
+func TestSlipsThatShowLater(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ slip, id string }{
+		{"count the clients", "msg-given-name"},
+		{"parallel lists", "privmsg-to-one-who-left"},
+		{"need two words", "text-inner-spaces"},
+		{"need two words", "privmsg-whole-text"},
+		{"alter private texts", "text-signs"},
+		{"alter private texts", "text-beyond"},
+		{"keep the flag", "failed-login-changes-nothing"},
+		{"replace the owner", "failed-login-changes-nothing"},
+	} {
+		t.Run(c.slip+" "+c.id, func(t *testing.T) {
+			t.Parallel()
+			for _, slip := range []string{"", c.slip} {
+				r := runAlone(t, c.id, conform.Options{Address: startScript(t, careless, slip), Once: true})
+				if r.Status == conform.Skipped || (r.Status == conform.Failed) != (slip != "") {
+					t.Errorf("%q: %s: %s", slip, r.Status, r.Message)
+				}
+			}
+		})
 	}
 }
 

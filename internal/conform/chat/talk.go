@@ -127,6 +127,17 @@ func isAgain(got, earlier string) bool {
 	return got == earlier || !isError(earlier) && strings.HasPrefix(got, word+" ")
 }
 
+// lineWith returns the first line to p that contains text, or "". No other line to p matters any more.
+func lineWith(t *conform.ServerT, p *conform.Peer, text string) string {
+	p.Ignore()
+	for line := range p.Lines(t.Timeout()) {
+		if strings.Contains(line, text) {
+			return line
+		}
+	}
+	return ""
+}
+
 // hears returns the messages that have come to p. It sends a command and reads up to the
 // answer.
 func hears(t *conform.ServerT, p *conform.Peer) (messages []string) {

@@ -26,16 +26,18 @@ var text = []*conform.Check{
 		Hint:  "A character may have four bytes in UTF-8. Forward the bytes unchanged, or decode and encode them as UTF-8.",
 		Needs: []string{"text-letters"},
 		TestServer: func(t *conform.ServerT) {
-			allArrive(t, "👋🏽 🇳🇴 👩‍💻", "你好，世界", "𝒻𝒶𝓃𝒸𝓎")
+			peers := allArrive(t, "👋🏽 🇳🇴 👩‍💻", "你好，世界", "𝒻𝒶𝓃𝒸𝓎")
+			keptInPrivate(t, peers, "你好👋")
 		},
 	},
 	{
 		ID: "text-inner-spaces", Rule: proto.P9, Step: forwardFrom, Points: 1,
-		Title: "Several spaces in a text stay several",
+		Title: "Several spaces in a text stay several, and a text needs none",
 		Hint:  "Split the line only at the first space. Splitting it at every space and joining the words loses spaces.",
 		Needs: []string{"msg-reaches-others"},
 		TestServer: func(t *conform.ServerT) {
-			allArrive(t, "one  two   three", "  /\\_/\\  ( o.o )")
+			peers := allArrive(t, "one  two   three", "  /\\_/\\  ( o.o )")
+			arrives(t, peers[0], peers[1], oneWord(t), oneWord(t))
 		},
 	},
 	{
@@ -45,7 +47,8 @@ var text = []*conform.Check{
 			"lstrip(\"msg \") removes letters, not a word.",
 		Needs: []string{"msg-reaches-others"},
 		TestServer: func(t *conform.ServerT) {
-			allArrive(t, `msg means message, msg`, `<b>1 & 2</b> "three" 'four'`, `100% sure, %s and %d`, `C:\new\table #1 {a} [b]; c|d = ~$5`)
+			peers := allArrive(t, `msg means message, msg`, `<b>1 & 2</b> "three" 'four'`, `100% sure, %s and %d`, `C:\new\table #1 {a} [b]; c|d = ~$5`)
+			keptInPrivate(t, peers, "<%d>")
 		},
 	},
 	{
@@ -131,13 +134,34 @@ func splitSeparator(t *conform.ServerT, alice, bob *conform.Peer) {
 }
 
 // allArrive sends each of these texts, followed by the check's token, and expects it to
-// arrive.
-func allArrive(t *conform.ServerT, texts ...string) {
+// arrive. It returns the sender and the recipient.
+func allArrive(t *conform.ServerT, texts ...string) []*conform.Peer {
 	peers := room(t, "alice", "bob")
 	for _, text := range texts {
 		arrives(t, peers[0], peers[1], t.Text(text), t.Text(text))
 	}
 	quiet(t, peers[1])
+	return peers
+}
+
+// oneWord returns a text without a space, which [conform.T.Text] always has.
+func oneWord(t *conform.ServerT) string { return t.Name("") }
+
+// keptInPrivate fails the check if a private message arrives only without these characters.
+func keptInPrivate(t *conform.ServerT, peers []*conform.Peer, chars string) {
+	if t.Step() < privateFrom {
+		return
+	}
+	alice, bob := peers[0], peers[1]
+	tryLogins(t, peers)
+	alice.TrySend(privmsg(bob.Name, t.Text("plain")) + "\n")
+	if lineWith(t, bob, t.Text("plain")) == "" {
+		return
+	}
+	alice.Line(t.Timeout()) // the next command needs its own segment
+	if alice.Send(privmsg(bob.Name, t.Text(chars))); lineWith(t, bob, chars) == "" {
+		t.Fail(conform.WrongLine, conform.Quote(chars)+" in a private message too", "bob got no such line")
+	}
 }
 
 // controls returns all control characters that P-9 replaces, except CR: the check lone-cr covers it.
@@ -166,17 +190,21 @@ func replacedInPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...strin
 	}
 }
 
+func tryLogins(t *conform.ServerT, peers []*conform.Peer) {
+	for _, p := range peers {
+		p.Ignore()
+		p.TrySend("login " + p.Name + "\n")
+		p.Line(t.Timeout())
+	}
+}
+
 // inPrivate returns the lines that the second peer gets for private messages with the characters of
 // each text. Other checks judge the logins, and whether the messages arrive.
 func inPrivate(t *conform.ServerT, peers []*conform.Peer, texts ...string) (lines []string) {
 	if t.Step() < privateFrom {
 		return nil
 	}
-	for _, p := range peers {
-		p.Ignore()
-		p.TrySend("login " + p.Name + "\n")
-		p.Line(t.Timeout())
-	}
+	tryLogins(t, peers)
 	alice, bob := peers[0], peers[1]
 	for _, harmful := range texts {
 		alice.TrySend(privmsg(bob.Name, t.Text("a"+harmful+"b")) + "\n")

@@ -22,6 +22,9 @@ const late = 7 * time.Second
 // ownTimeout is the least time after which a client may give up. The assignment names none.
 const ownTimeout = 2500 * time.Millisecond
 
+// sleepy is the extra wait for a program that sleeps a second or two before it reads.
+const sleepy = 1500 * time.Millisecond
+
 // request matches a request for a sum. A CR at its end is allowed (P-3).
 var request = regexp.MustCompile(`^([0-9]+\+[0-9]+)\r?$`)
 
@@ -152,7 +155,11 @@ var answerChecks = []*conform.Check{
 		Hint:  "The client takes the result of one recv() or read() for one answer. Read until there is a newline.",
 		TestClient: func(t *conform.ClientT) {
 			p, sum := asked(t)
-			p.SendParts(sum[:1], sum[1:]+"\n")
+			p.SendParts(sum[:1])
+			if p.LetRead(); p.PeerHasUnread() {
+				t.Pause(sleepy)
+			}
+			p.Send(sum[1:])
 			t.ShowsOr(whyPart(sum[:1]), 0, sum)
 			needsWrongRequest(t, p)
 			p.SendParts("er", "ror\n")
@@ -251,6 +258,12 @@ func clientCloses(t *conform.ClientT) {
 		t.FailBecause(cause, conform.ExtraLine, "EOF", "it sent %s after game over", conform.Quote(line+"\n"))
 	}
 	p.Gone(patience)
+	if !t.Manages(func() { t.NotCrashed("") }) { // no proof: 2+2 has to fail
+		t.Warn("it ends with an error after game over; look whether that comes from closing the connection, or only from 2+2")
+	}
+	if t.HasConnected() {
+		t.Warn("it opens another connection; 2+2 has to fail, because the first one is closed")
+	}
 }
 
 // whyPart explains what a program shows after an answer that was split, if it shows only

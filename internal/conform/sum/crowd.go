@@ -44,12 +44,13 @@ var crowdChecks = []*conform.Check{
 	},
 	{
 		ID: "sum-reset", Rule: proto.S4, Points: 1, Phase: conform.Last,
-		Title: "A connection that is reset in the middle of a request does not affect others",
-		Hint:  "An exception in one client's thread ends the whole program.",
+		Title: "A connection that stalls and is reset in the middle of a request does not affect others",
+		Hint:  "An exception in one client's thread ends the whole program. Or the only thread waits for the rest of a line.",
 		TestServer: func(t *conform.ServerT) {
 			p, other := t.Connect("alice"), t.Connect("bob")
 			p.SendParts("12+")
 			p.LetRead() // Node takes a reset that comes with data for an ordinary end
+			ask(other, "5+6", "11")
 			p.Reset()
 			ask(other, "3+4", "7")
 			servesOthers(t)

@@ -2,6 +2,7 @@ package sum
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"parley/internal/conform"
@@ -36,6 +37,7 @@ var errorChecks = []*conform.Check{
 			for _, request := range []string{"5", "1+", "+1", "+", "1++2", "1+2+3", "a+1", "1+a", "1a+1", "hello"} {
 				refuses(t, request)
 			}
+			staysInStep(t, "5", "1+2+3", "1+")
 		},
 	},
 	{
@@ -60,6 +62,7 @@ var errorChecks = []*conform.Check{
 		Hint:  "The assignment allows only positive numbers.",
 		TestServer: func(t *conform.ServerT) {
 			leniently(t, "0+1", "1", "1+0", "1", "0+0", "0", "000+5", "5")
+			staysInStep(t, "0+1")
 		},
 	},
 	{
@@ -139,6 +142,24 @@ func refuses(t *conform.ServerT, request string) {
 	p.Send(request)
 	p.Expect(anError(request))
 	p.Close()
+}
+
+// staysInStep expects that after each request, the next one gets its sum. If that is not so after
+// bla+bla either, only sum-error counts it.
+func staysInStep(t *conform.ServerT, requests ...string) {
+	continues := func(request string) bool {
+		p := t.Connect("alice")
+		defer p.Leave()
+		p.Send(request)
+		p.Line(t.Timeout())
+		p.TrySend("20+22\n")
+		got, _ := p.Line(t.Timeout())
+		return got == "42"
+	}
+	if i := slices.IndexFunc(requests, func(r string) bool { return !continues(r) }); i >= 0 && continues("bla+bla") {
+		t.FailBecause("it answers this error twice, or stops reading: look for a missing continue, or a break", conform.WrongLine,
+			conform.Quote("42\n")+" as the next answer", "that came after bla+bla, but not after %s", conform.Quote(requests[i]))
+	}
 }
 
 func whyNoError(request string) func(got string) string {

@@ -58,6 +58,7 @@ var basicChecks = []*conform.Check{
 			for i := range 3 {
 				looseAsk(t, p, i == 0, plainNumber(t), plainNumber(t))
 			}
+			looseAsk(t, p, false, big.NewInt(1), big.NewInt(1)) // all other checks begin with it
 		},
 	},
 	{
