@@ -17,15 +17,18 @@ func tightest(mount, memberships string) (found Cgroup) {
 	lowest := int64(math.MaxInt64)
 	for dir, child := field(memberships, "0::"), ""; dir != child; dir, child = filepath.Dir(dir), dir {
 		group := Cgroup(filepath.Join(mount, dir))
-		if limit, ok := group.limit(); ok && limit <= lowest {
+		if limit, ok := group.Limit(); ok && limit <= lowest {
 			found, lowest = group, limit
 		}
 	}
 	return found
 }
 
-// limit returns at which size the kernel kills the server, or slows it down to a halt.
-func (c Cgroup) limit() (bytes int64, ok bool) {
+// Limit returns at which size the kernel kills the server, or slows it down to a halt. There may be none.
+func (c Cgroup) Limit() (bytes int64, ok bool) {
+	if c == "" {
+		return 0, false
+	}
 	for _, file := range []string{"memory.max", "memory.high"} {
 		if n := number(read(filepath.Join(string(c), file)), ""); n > 0 && (!ok || n < bytes) { // "max" is no limit
 			bytes, ok = n, true
@@ -41,7 +44,7 @@ func (c Cgroup) usage() (u usage, ok bool) {
 	stat := read(filepath.Join(string(c), "memory.stat"))
 	u.sockets = number(stat, "sock ")
 	u.other = number(stat, "anon ") + number(stat, "shmem ") + number(stat, "slab_unreclaimable ")
-	u.limit, ok = c.limit()
+	u.limit, ok = c.Limit()
 	return u, ok
 }
 

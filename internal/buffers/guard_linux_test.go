@@ -32,7 +32,7 @@ func TestCgroupWithTheLowestLimit(t *testing.T) {
 			t.Errorf("%q: got %q, want %q", own, got, want)
 		}
 	}
-	if got, _ := tightest(mount, "0::/slow\n").limit(); got != 500 {
+	if got, _ := tightest(mount, "0::/slow\n").Limit(); got != 500 {
 		t.Errorf("with memory.high, the limit is %d", got)
 	}
 	if got, _ := tightest(pod, "0::/\n").usage(); got != (usage{limit: 1000, sockets: 300, other: 123}) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
+	"parley/internal/buffers"
 	"parley/internal/session"
 )
 
@@ -78,6 +79,9 @@ func UsableMemory() uint64 {
 	}
 	if group, err := memlimit.FromCgroup(); err == nil {
 		limit = min(limit, group)
+	}
+	if high, ok := buffers.OwnCgroup().Limit(); ok { // the library ignores memory.high
+		limit = min(limit, uint64(high))
 	}
 	return limit
 }
