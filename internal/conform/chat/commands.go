@@ -241,7 +241,7 @@ func answersInOrder(t *conform.ServerT) {
 	t.Note("First each command is sent alone, to see how its answer begins.")
 	kinds := []string{"dance", t.Fence().Command}
 	if t.Step() >= loginFrom {
-		kinds = append(kinds, "login not a name")
+		kinds = append(kinds, "login "+t.Name("not")+" a name")
 	}
 	if t.Step() >= listFrom {
 		kinds = append(kinds, "users")
@@ -255,6 +255,7 @@ func answersInOrder(t *conform.ServerT) {
 		alice.Send(command)
 		begins[command], _, _ = strings.Cut(answer(t, alice), " ")
 	}
+	kinds = slices.DeleteFunc(kinds, func(kind string) bool { return begins[kind] == "loginok" && strings.HasPrefix(kind, "login ") }) // the name is taken now
 	var lines []string
 	for i := range 60 {
 		if i%10 == 5 { // few, because more than ten per second are spam

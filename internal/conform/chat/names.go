@@ -408,7 +408,9 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 	bob.Ignore()
 	for _, bad := range []string{bob.Name, "not a name"} {
 		alice.Send("login " + bad)
-		if got := answer(t, alice); !strings.HasPrefix(got, "loginerr") {
+		if got := answer(t, alice); got == "loginok" && bad != bob.Name {
+			return // name-with-space covers that
+		} else if !strings.HasPrefix(got, "loginerr") {
 			t.Skip("it requires a refused login, but this one was answered with %s", conform.Quote(got+"\n"))
 		}
 		text := t.Text("who is this now?")
@@ -426,8 +428,9 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 	t.Note("Alice still has her name, and carol can try again.")
 	login(carol, alice.Name, inUse)
 	carol.Send("login not a name")
-	answer(t, carol)
-	login(carol, t.Name("dave"), "loginok")
+	if strings.HasPrefix(answer(t, carol), "loginerr") {
+		login(carol, t.Name("dave"), "loginok")
+	}
 }
 
 // raceRounds is how often to repeat a race, because the time between checking and taking

@@ -392,6 +392,7 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	peers := members(t, "alice", "bob", "carol")
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage) // notices of his departure, for example
+	reached := getsPrivate(t, alice, peers[2], "hello")
 	bob.Close()
 	if t.Course() {
 		t.Let(conform.Silence) // or chance decides whether the server writes to him, and meets a reset
@@ -400,7 +401,9 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	for range t.Attempts("a message to bob to be refused", afterLeaving(t)) {
 		alice.Send(privmsg(bob.Name, t.Text("are you there?")))
 		if got = answer(t, alice); got == incorrectRecipient {
-			staysRecipient(t, alice, peers[2])
+			if reached && !getsPrivate(t, alice, peers[2], "again") {
+				t.Fail(conform.Timeout, "alice's private message to carol, after bob has left", "it did not come")
+			}
 			t.Survives()
 			return
 		}
@@ -408,14 +411,12 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	t.Fail(conform.WrongLine, conform.Quote(incorrectRecipient+"\n"), "%v after bob had disconnected, alice got %s", afterLeaving(t), conform.Quote(got+"\n"))
 }
 
-// staysRecipient finds lists that a departure has put out of step. Other checks judge the form of the message.
-func staysRecipient(t *conform.ServerT, alice, carol *conform.Peer) {
-	word := t.Name("hello")
+// getsPrivate reports whether a private message arrives. Other checks judge its form.
+func getsPrivate(t *conform.ServerT, alice, carol *conform.Peer, word string) bool {
+	word = t.Name(word)
 	alice.Send(privmsg(carol.Name, t.Text(word)))
 	alice.Line(t.Timeout())
 	alice.Ignore()
 	carol.Send(t.Fence().Command) // in case the message lacks its flush
-	if lineWith(t, carol, word) == "" {
-		t.Fail(conform.Timeout, "alice's private message to carol, after bob has left", "it did not come")
-	}
+	return lineWith(t, carol, word) != ""
 }

@@ -12,7 +12,7 @@ import (
 // careless has the slip that its argument names. "hold X" does not flush lines that begin with X.
 const careless = `
 import socketserver, sys, threading, contextlib
-slip, clients, ever, lock = sys.argv[1], [], [], threading.RLock()
+slip, clients, places, lock = sys.argv[1], [], {}, threading.RLock()
 class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
     def send(self, line):
@@ -28,7 +28,6 @@ class Client(socketserver.StreamRequestHandler):
     def handle(self):
         self.name = "user%d" % (len(clients) if slip == "count the clients" else self.client_address[1])
         clients.append(self)
-        ever.append(self)
         with contextlib.suppress(OSError):
             for line in self.rfile:
                 with lock:
@@ -37,7 +36,7 @@ class Client(socketserver.StreamRequestHandler):
             clients.remove(self)
     def answer(self, command, rest=""):
         if command == "login":
-            self.is_bad = not rest.isalnum() or self.is_bad and slip == "keep the flag"
+            self.is_bad = not rest.isalnum() and slip != "take any name" or self.is_bad and slip == "keep the flag"
             if self.is_bad:
                 return "loginerr incorrect username format"
             for owner in (c for c in clients if c.name == rest and not rest.startswith("user")):
@@ -51,8 +50,8 @@ class Client(socketserver.StreamRequestHandler):
         elif command == "privmsg":
             name, _, rest = rest.partition(" ")
             to = [c for c in clients[slip == "skip the first":] if c.name == name]
-            if slip == "parallel lists":
-                to = [ever[clients.index(c)] for c in to]
+            if slip == "keep an index" and to:
+                to = clients[places.setdefault(name, clients.index(to[0])):][:1]
             if slip == "alter private texts":
                 rest = rest.replace("%", "").encode("ascii", "replace").decode()
         else:
@@ -136,6 +135,9 @@ func TestSlips(t *testing.T) {
 		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"},
 		{"small queue", "crowd-each-once", conform.DialectCourse, conform.Failed, "queue"},
 		{"keep the lock", "every-command-answered", conform.DialectCourse, conform.Failed, "lock"},
+		{"drop privmsg", "privmsg-to-one-who-left", conform.DialectCourse, conform.Passed, ""},
+		{"take any name", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""},
+		{"take any name", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
 		{"hold joke", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
 	} {
 		r := runAlone(t, c.id, conform.Options{Address: startScript(t, careless, c.slip), Dialect: c.dialect})
@@ -149,7 +151,7 @@ func TestSlipsThatShowLater(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ slip, id string }{
 		{"count the clients", "msg-given-name"},
-		{"parallel lists", "privmsg-to-one-who-left"},
+		{"keep an index", "privmsg-to-one-who-left"},
 		{"need two words", "text-inner-spaces"},
 		{"need two words", "privmsg-whole-text"},
 		{"alter private texts", "text-signs"},

@@ -155,7 +155,7 @@ func keptInPrivate(t *conform.ServerT, peers []*conform.Peer, chars string) {
 	alice, bob := peers[0], peers[1]
 	tryLogins(t, peers)
 	alice.TrySend(privmsg(bob.Name, t.Text("plain")) + "\n")
-	if lineWith(t, bob, t.Text("plain")) == "" {
+	if !strings.HasSuffix(lineWith(t, bob, t.Text("plain")), " "+t.Text("plain")) {
 		return
 	}
 	alice.Line(t.Timeout()) // the next command needs its own segment

@@ -249,7 +249,8 @@ func showsMissingInbox(t *conform.ClientT) {
 	var known string
 	if !t.Manages(func() { // the checks of the inbox judge this part
 		p := loggedIn(t)
-		ask := func() { asksSomehow(t, p, "inbox") }
+		ask := func() { asksForInbox(t, p) }
+		readsOn(t, p)
 		react(t, p, ask, "inbox 0")
 		known = t.Screen()
 		react(t, p, ask, unsupported)

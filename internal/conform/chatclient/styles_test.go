@@ -57,7 +57,12 @@ while choice := input("> "):
             assert style != "crashes at cmderr"
             conn.close()
     elif choice == "6":
-        print("No messages." if ask("inbox") == "inbox 0" or style == "hides a missing inbox" else "No inbox.")
+        if style == "syncs before the inbox":
+            ask("sync")
+        if (answer := ask("inbox")).startswith("inbox"):
+            print(answer)
+        elif style != "hides a missing inbox":
+            print("No inbox.")
     elif choice == "5":
         print(ask("privmsg " + input("To: ") + " " + input("Text: ")))
     elif choice == "7":
@@ -73,19 +78,20 @@ func TestStyles(t *testing.T) {
 		check string
 		fails bool
 	}{
-		"with the state":        {"client-segments", false},
-		"with a capital":        {"client-segments", false},
-		"more for one reason":   {"client-login-refused", false},
-		"crashes at cmderr":     {"client-cmderr", true},
-		"more the second time":  {"client-login-refused", true},
-		"renames anyway":        {"client-login-refused", true},
-		"recalls the last":      {"client-segments", false},
-		"closes at cmderr":      {"client-cmderr", false},
-		"hides a missing inbox": {"client-cmderr", true},
-		"obeys a block":         {"client-public-refused", false},
-		"out of step":           {"client-segments", true},
-		"impatient":             {"client-late-answer", true},
-		"until silence":         {"client-byte-by-byte", true},
+		"with the state":         {"client-segments", false},
+		"with a capital":         {"client-segments", false},
+		"more for one reason":    {"client-login-refused", false},
+		"crashes at cmderr":      {"client-cmderr", true},
+		"more the second time":   {"client-login-refused", true},
+		"renames anyway":         {"client-login-refused", true},
+		"recalls the last":       {"client-segments", false},
+		"closes at cmderr":       {"client-cmderr", false},
+		"hides a missing inbox":  {"client-cmderr", true},
+		"syncs before the inbox": {"client-cmderr", false},
+		"obeys a block":          {"client-public-refused", false},
+		"out of step":            {"client-segments", true},
+		"impatient":              {"client-late-answer", true},
+		"until silence":          {"client-byte-by-byte", true},
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()

@@ -37,7 +37,7 @@ var errorChecks = []*conform.Check{
 			for _, request := range []string{"5", "1+", "+1", "+", "1++2", "1+2+3", "a+1", "1+a", "1a+1", "hello"} {
 				refuses(t, request)
 			}
-			staysInStep(t, "5", "1+2+3", "1+")
+			staysInStep(t, []string{"5", "1+2+3", "1+"}, "bla+bla")
 		},
 	},
 	{
@@ -62,7 +62,7 @@ var errorChecks = []*conform.Check{
 		Hint:  "The assignment allows only positive numbers.",
 		TestServer: func(t *conform.ServerT) {
 			leniently(t, "0+1", "1", "1+0", "1", "0+0", "0", "000+5", "5")
-			staysInStep(t, "0+1")
+			staysInStep(t, []string{"0+1"}, "bla+bla", "5")
 		},
 	},
 	{
@@ -145,18 +145,18 @@ func refuses(t *conform.ServerT, request string) {
 }
 
 // staysInStep expects that after each request, the next one gets its sum. If that is not so after
-// bla+bla either, only sum-error counts it.
-func staysInStep(t *conform.ServerT, requests ...string) {
-	continues := func(request string) bool {
+// a request of an earlier check either, only that check counts it.
+func staysInStep(t *conform.ServerT, requests []string, earlier ...string) {
+	derails := func(request string) bool {
 		p := t.Connect("alice")
 		defer p.Leave()
 		p.Send(request)
 		p.Line(t.Timeout())
 		p.TrySend("20+22\n")
 		got, _ := p.Line(t.Timeout())
-		return got == "42"
+		return got != "42"
 	}
-	if i := slices.IndexFunc(requests, func(r string) bool { return !continues(r) }); i >= 0 && continues("bla+bla") {
+	if i := slices.IndexFunc(requests, derails); i >= 0 && !slices.ContainsFunc(earlier, derails) {
 		t.FailBecause("it answers this error twice, or stops reading: look for a missing continue, or a break", conform.WrongLine,
 			conform.Quote("42\n")+" as the next answer", "that came after bla+bla, but not after %s", conform.Quote(requests[i]))
 	}
