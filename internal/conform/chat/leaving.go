@@ -75,6 +75,9 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 	alice, bob := t.Connect("alice"), member(t, "bob")
 	alice.PassOver(isMessage)
 	leave(bob)
+	if t.Course() {
+		t.Let(conform.Silence) // or chance decides whether alice meets a refusal first
+	}
 	inherits(t, alice, bob)
 	if !t.Course() {
 		t.Note("A server that looks for departed clients only now and then has just done so. So another pair tries the same.")

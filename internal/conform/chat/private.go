@@ -393,16 +393,22 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage) // notices of his departure, for example
 	reached := getsPrivate(t, alice, peers[2], "hello")
+	stillReached := func() {
+		if reached && !getsPrivate(t, alice, peers[2], "again") {
+			t.Fail(conform.Timeout, "alice's private message to carol, after bob has left", "it did not come")
+		}
+	}
 	bob.Close()
 	if t.Course() {
 		t.Let(conform.Silence) // or chance decides whether the server writes to him, and meets a reset
+		stillReached()         // before the refusal: other checks judge what follows that
 	}
 	got := ""
 	for range t.Attempts("a message to bob to be refused", afterLeaving(t)) {
 		alice.Send(privmsg(bob.Name, t.Text("are you there?")))
 		if got = answer(t, alice); got == incorrectRecipient {
-			if reached && !getsPrivate(t, alice, peers[2], "again") {
-				t.Fail(conform.Timeout, "alice's private message to carol, after bob has left", "it did not come")
+			if !t.Course() {
+				stillReached()
 			}
 			t.Survives()
 			return

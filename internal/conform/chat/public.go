@@ -408,20 +408,20 @@ func msgCountAlone(t *conform.ServerT) {
 }
 
 func msgGivenName(t *conform.ServerT) {
-	peers := []*conform.Peer{chatter(t, "alice"), t.Connect("bob"), t.Connect("carol")}
+	bob, alice, carol := t.Connect("bob"), chatter(t, "alice"), t.Connect("carol") // a loop may miss the first or the last
 	var names []string
-	for _, speaker := range peers[1:] {
+	for _, speaker := range []*conform.Peer{bob, carol} {
 		text := t.Text("who is this?")
 		speaker.PassOver(isMessage)
 		speaker.Send("msg " + text)
 		speaker.Expect(msgok.Because(func(got string) string { return whyRefused(t, speaker, got) }))
-		names = append(names, heardPublicly(t, peers[0], text))
+		names = append(names, heardPublicly(t, alice, text))
 	}
 	if names[0] == names[1] {
 		t.Fail(conform.WrongLine, "different names for bob and carol, who have not logged in", "both have the name %s", conform.Quote(names[0]))
 	}
 	if t.Step() >= leavesFrom {
-		nameStaysOwn(t, peers[0], peers[1], peers[2], names[1])
+		nameStaysOwn(t, alice, bob, carol, names[1])
 	}
 	isOurs := regexp.MustCompile(`^Anonymous[1-9]\d*$`)
 	switch {

@@ -16,8 +16,9 @@ import (
 const patience = 15 * time.Second
 
 // late is the delay of an answer. It is longer than the pause between two requests, so it
-// exposes clients that only wait for the time to pass.
-const late = 7 * time.Second
+// exposes clients that only wait for the time to pass. It is no round number, or chance would judge
+// a timeout of 5 s that a pause of 2 s follows.
+const late = 6500 * time.Millisecond
 
 // ownTimeout is the least time after which a client may give up. The assignment names none.
 const ownTimeout = 2500 * time.Millisecond
