@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -105,7 +106,10 @@ func Abandon(fd uintptr, timeout time.Duration) {
 // DropInput makes the close of a socket a reset if it holds input. The kernel does that for unread
 // input, but can keep input behind a missing segment (decision 43).
 func DropInput(fd uintptr) {
-	if held, _ := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MEMINFO); held == 0 { // its first number is for input
+	// The option's first number is for input. The call is raw, like the others of the loop at each close.
+	var held, size uint32 = 0, 4
+	_, _, _ = unix.RawSyscall6(unix.SYS_GETSOCKOPT, fd, unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&held)), uintptr(unsafe.Pointer(&size)), 0)
+	if held == 0 {
 		return
 	}
 	// In other states, nothing is missing: the peer's FIN has arrived, which takes memory too.
