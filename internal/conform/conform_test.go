@@ -122,6 +122,23 @@ func TestKindsOfFailure(t *testing.T) {
 	}
 }
 
+func TestSkipQuotesAnUnusualAnswer(t *testing.T) {
+	var changed atomic.Bool
+	address := serve(t, func(line string) string {
+		if changed.Load() {
+			return "too many\n"
+		}
+		return polite(nil)(line)
+	})
+	result := run(t, address, check("connects", func(t *conform.ServerT) {
+		changed.Store(true)
+		t.Connect("alice")
+	})).Results[0]
+	if result.Status != conform.Skipped || !strings.Contains(result.Message, "too many") {
+		t.Errorf("%s: %s", result.Status, result.Message)
+	}
+}
+
 // A server that does not answer at all is reported as hanging.
 func TestHang(t *testing.T) {
 	address := serve(t, func(string) string { return "" })

@@ -134,8 +134,11 @@ func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 		want := Want{Says: "the answer to " + Quote(t.fence.Command) + ", as for the clients before"}
 		p.missing(want.IfMissing(func(string) string { return noMoreClients }), err)
 	}
-	if err != nil || !t.fence.Is(line) {
+	if err != nil {
 		t.Skip("it requires an answer to %s, which did not come", Quote(t.fence.Command))
+	}
+	if !t.fence.Is(line) {
+		t.Skip("it requires the usual answer to %s, but got %s", Quote(t.fence.Command), Quote(line+"\n"))
 	}
 	t.served = true
 	t.run.answered.Store(true)
