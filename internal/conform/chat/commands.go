@@ -229,7 +229,7 @@ func allKinds(t *conform.ServerT, name string) []string {
 	}
 	kinds = append(kinds, private...)
 	if t.Step() >= loginFrom {
-		kinds = append(kinds, "login", "login not a name", "login "+name, "login "+name)
+		kinds = append(kinds, "login", "login "+invalidName(t), "login "+name, "login "+name)
 	}
 	kinds = append(kinds, private...)
 	return append(kinds, extra...)
@@ -241,7 +241,7 @@ func answersInOrder(t *conform.ServerT) {
 	t.Note("First each command is sent alone, to see how its answer begins.")
 	kinds := []string{"dance", t.Fence().Command}
 	if t.Step() >= loginFrom {
-		kinds = append(kinds, "login "+t.Name("not")+" a name")
+		kinds = append(kinds, "login "+invalidName(t))
 	}
 	if t.Step() >= listFrom {
 		kinds = append(kinds, "users")

@@ -468,7 +468,7 @@ func answersASCII(t *conform.ServerT) {
 	alice.PassOver(isMessage)
 	commands := []string{"dance", "msg " + t.Text("hi"), "help"}
 	if t.Step() >= loginFrom {
-		commands = append(commands, "login not a name", "login "+alice.Name, "login "+alice.Name)
+		commands = append(commands, "login "+invalidName(t), "login "+alice.Name, "login "+alice.Name)
 	}
 	if t.Step() >= privateFrom {
 		commands = append(commands, privmsg(t.Name("nobody"), t.Text("hi")))

@@ -329,7 +329,7 @@ func nameTaken(t *conform.ServerT) {
 		if got == "loginok" {
 			return "it accepts a name that another client has"
 		}
-		return overlookRefusal(t, bob, got, inUse, alice.Name, "login "+t.Name("not a name"))
+		return overlookRefusal(t, bob, got, inUse, alice.Name, "login "+invalidName(t))
 	}))
 	noEmptyLine(t, bob, inUse)
 }
@@ -406,7 +406,7 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 	peers := members(t, "alice", "bob")
 	alice, bob, carol := peers[0], peers[1], chatter(t, "carol")
 	bob.Ignore()
-	for _, bad := range []string{bob.Name, "not a name"} {
+	for _, bad := range []string{bob.Name, invalidName(t)} {
 		alice.Send("login " + bad)
 		if got := answer(t, alice); got == "loginok" && bad != bob.Name {
 			return // name-with-space covers that
@@ -427,7 +427,7 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 	}
 	t.Note("Alice still has her name, and carol can try again.")
 	login(carol, alice.Name, inUse)
-	carol.Send("login not a name")
+	carol.Send("login " + invalidName(t))
 	if strings.HasPrefix(answer(t, carol), "loginerr") {
 		login(carol, t.Name("dave"), "loginok")
 	}

@@ -136,7 +136,7 @@ func privmsgDelivered(t *conform.ServerT) {
 		}
 		return ""
 	}))
-	alice.Expect(conform.Exactly("msgok 1").Because(func(got string) string {
+	alice.Expect(overlookUnended(t, conform.Exactly("msgok 1").Because(func(got string) string {
 		if got != "msgok" {
 			return ""
 		}
@@ -152,7 +152,7 @@ func privmsgDelivered(t *conform.ServerT) {
 		}
 		t.Learn(noAnswer)
 		return overlookSilence(t, alice, "privmsg")
-	}))
+	})))
 	noTrailer(t, alice, "privmsg", "msgok 1")
 }
 
@@ -224,7 +224,7 @@ func privmsgAfterFailedLogin(t *conform.ServerT) {
 	alice, bob, carol := t.Connect("alice"), member(t, "bob"), member(t, "carol")
 	alice.PassOver(isMessage) // notices of logins, for example
 	bob.PassOver(isMessage)
-	for _, bad := range []string{carol.Name, "not a name"} {
+	for _, bad := range []string{carol.Name, invalidName(t)} {
 		for _, p := range []*conform.Peer{alice, bob} {
 			p.Send("login " + bad)
 			answer(t, p)
@@ -414,7 +414,11 @@ func privmsgToOneWhoLeft(t *conform.ServerT) {
 			return
 		}
 	}
-	t.Fail(conform.WrongLine, conform.Quote(incorrectRecipient+"\n"), "%v after bob had disconnected, alice got %s", afterLeaving(t), conform.Quote(got+"\n"))
+	cause := ""
+	if lineWith(t, peers[2], t.Text("are you there?")) != "" {
+		cause = "the message has reached carol instead; it may reuse the previous recipient, or bob's old index"
+	}
+	t.FailBecause(cause, conform.WrongLine, conform.Quote(incorrectRecipient+"\n"), "%v after bob had disconnected, alice got %s", afterLeaving(t), conform.Quote(got+"\n"))
 }
 
 // getsPrivate reports whether a private message arrives. Other checks judge its form.

@@ -17,6 +17,8 @@ class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
     def send(self, line):
         self.held, self.sent = self.held + line + "\n" * (slip != "unended " + line.split()[0]), self.sent + 1
+        if line == "msgok 1" and vars(self).pop("is_unended", False):
+            self.held = line
         with contextlib.suppress(OSError):
             if slip == "small queue" and self.sent > 256:
                 self.request.shutdown(2)
@@ -52,6 +54,9 @@ class Client(socketserver.StreamRequestHandler):
             to = [c for c in clients[slip == "skip the first":] if c.name == name]
             if slip == "keep an index" and to:
                 to = clients[places.setdefault(name, clients.index(to[0])):][:1]
+            self.is_unended = slip == "unended private msgok" and to
+            if slip == "keep the recipient":
+                to = self.to = to or getattr(self, "to", [])
             if slip == "alter private texts":
                 rest = rest.replace("%", "").encode("ascii", "replace").decode()
         else:
@@ -133,6 +138,8 @@ func TestSlips(t *testing.T) {
 		{"", "privmsg-to-anonymous", conform.DialectCourse, conform.Remark, "given name"},
 		{"", "privmsg-to-anonymous", conform.DialectParley, conform.Failed, "given name"},
 		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"},
+		{"keep the recipient", "privmsg-to-one-who-left", conform.DialectCourse, conform.Failed, "previous recipient"},
+		{"unended private msgok", "privmsg-delivered", conform.DialectCourse, conform.Failed, "newline"},
 		{"small queue", "crowd-each-once", conform.DialectCourse, conform.Failed, "queue"},
 		{"keep the lock", "every-command-answered", conform.DialectCourse, conform.Failed, "lock"},
 		{"drop privmsg", "privmsg-to-one-who-left", conform.DialectCourse, conform.Passed, ""},

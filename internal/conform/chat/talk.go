@@ -109,6 +109,9 @@ func answer(t *conform.ServerT, p *conform.Peer) string {
 	return line
 }
 
+// invalidName returns a name with spaces. A lax server accepts it or its first word, so each check has its own.
+func invalidName(t *conform.ServerT) string { return t.Name("not") + " a name" }
+
 // usual takes the answer to a command. If there is none, it skips the check: the check of
 // that command covers it.
 func usual(t *conform.ServerT, p *conform.Peer, command string) string {

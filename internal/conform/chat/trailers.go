@@ -69,7 +69,7 @@ func withTrailer(h conform.Habit, command, answer string, lines []string, refusa
 // must not pass for one.
 func followsRefusal(t *conform.ServerT, p *conform.Peer) bool {
 	follows := false
-	for _, name := range []string{"not-a-name", "not a name"} { // a lax server accepts the first
+	for _, name := range []string{t.Name("not") + "-a-name", invalidName(t)} { // a lax server accepts the first
 		p.TrySend("login " + name + "\n")
 		line, _ := p.Line(t.Timeout())
 		more := len(following(t, p)) > 0
