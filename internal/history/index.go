@@ -229,7 +229,7 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 }
 
 func (f *file) mergeAll(ctx context.Context) error {
-	err := f.setIndex(ctx, "merge", -mergePages) // negative: FTS5 begins to merge all of the index
+	err := f.gently(ctx, func(tx *sql.Tx) (more bool, err error) { return false, beginMergeAll(ctx, tx) })
 	for pages := mergePages; pages >= mergePages && err == nil; {
 		if err := f.awaitRoom(ctx, maxPile); err != nil {
 			return fmt.Errorf("the search index may still have erased words: %w; erase again later", err)
@@ -238,6 +238,29 @@ func (f *file) mergeAll(ctx context.Context) error {
 			pages, err = merge(ctx, tx, mergePages)
 			return false, err
 		})
+	}
+	return err
+}
+
+// beginMergeAll begins to merge all parts into the top level of the index. Only there does FTS5 drop
+// erased words. A negative budget asks for that, but FTS5 goes up just one level if all parts are
+// on the same one. So we ask twice, and add a part to the lowest level in between.
+func beginMergeAll(ctx context.Context, tx *sql.Tx) error {
+	const (
+		hasTwoPages = "SELECT EXISTS (SELECT 1 FROM word_data LIMIT 1 OFFSET 3)" // two rows are not pages
+		addPart     = "INSERT INTO word (rowid, text) VALUES (-1, 'x'); INSERT INTO word (word, rowid, text) VALUES ('delete', -1, 'x')"
+	)
+	var isLarger bool
+	_, err := merge(ctx, tx, -mergePages/2)
+	if err = cmp.Or(err, tx.QueryRow(hasTwoPages).Scan(&isLarger)); err != nil {
+		return err
+	}
+	if !isLarger { // FTS5 would move it down to the new part
+		_, err = tx.ExecContext(ctx, "INSERT INTO word (word) VALUES ('rebuild')")
+		return err
+	}
+	if _, err = tx.Exec(addPart); err == nil {
+		_, err = merge(ctx, tx, -mergePages/2)
 	}
 	return err
 }

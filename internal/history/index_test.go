@@ -3,6 +3,7 @@ package history_test
 import (
 	"database/sql"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -281,4 +282,43 @@ func TestMergesSlowDownForAReader(t *testing.T) {
 			t.Errorf("%d parts are left after the reader has gone", parts)
 		}
 	})
+}
+
+// Whether FTS5 drops erased words depends on the shape of the index, which each merge changes.
+func TestEraseDropsWordsFromEachShapeOfIndex(t *testing.T) {
+	const (
+		add = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i < ?2)
+			INSERT INTO message (at, sender, text) SELECT 0, ?1, printf('%x%ssecret', i*7919, ?1) FROM n`
+		optimize = "INSERT INTO word (word) VALUES ('optimize')"
+	)
+	for _, c := range []struct {
+		erased, kept int
+		byHand       bool
+	}{{1, 1, false}, {1, 1, true}, {300, 1, false}, {300, 1, true}, {190, 1000, false}} {
+		file := stored(t, "hello")
+		do := func(statement string, args ...any) { edit(t, file, "PRAGMA secure_delete = ON; "+statement, args...) }
+		do(add, "bob", c.erased)
+		do(add, "carol", c.kept)
+		do(add, "dave", 1000)
+		for range 3 { // this leaves empty levels behind
+			do(add, "dave", 1)
+			do(optimize)
+		}
+		for i := range 4 { // in parts that are smaller than the index
+			do("DELETE FROM message WHERE sender = 'dave' AND id % 4 = ?", i)
+		}
+		do(optimize)
+		if c.byHand {
+			do("DELETE FROM message WHERE sender = 'bob'; "+optimize)
+		}
+		synctest.Test(t, func(t *testing.T) {
+			open(t, history.Options{File: file})
+			_, err := history.Erase(t.Context(), file, "bob")
+			must(t, err)
+		})
+		if b, err := os.ReadFile(file); err != nil || strings.Contains(string(b), "bobsecret") {
+			t.Errorf("%+v: the file still has erased words (%v)", c, err)
+		}
+		do("INSERT INTO word (word, rank) VALUES ('integrity-check', 1)")
+	}
 }

@@ -236,7 +236,7 @@ func TestScrubWaitsForAReader(t *testing.T) {
 	file := stored(t, "one")
 	edit(t, file, `WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
 		INSERT INTO message SELECT 1, 0, 'bob', group_concat(hex(randomblob(500)), ' ') FROM n`)
-	edit(t, file, "CREATE TABLE pile (b); CREATE TRIGGER pile AFTER INSERT ON word_data BEGIN INSERT INTO pile VALUES (zeroblob(128 << 10)); END")
+	edit(t, file, "ALTER TABLE word_data ADD ballast DEFAULT '"+strings.Repeat("x", 128<<10)+"'") // for each new page
 	defer holdSnapshot(t, file)()
 	synctest.Test(t, func(t *testing.T) {
 		err := history.Scrub(t.Context(), file)
