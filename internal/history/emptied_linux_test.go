@@ -106,3 +106,34 @@ func TestIndexOfTheLogEmptied(t *testing.T) {
 		t.Errorf("the file has %v", got)
 	}
 }
+
+// After somebody has deleted that index, other programs make their own. The server no longer sees
+// their locks or changes, so whatever it writes can destroy the history.
+func TestStopWritesNothingWithoutTheIndexOfTheLog(t *testing.T) {
+	for _, isReplaced := range []bool{false, true} {
+		file := stored(t, "one")
+		contents := func() string {
+			data, _ := os.ReadFile(file)
+			log, _ := os.ReadFile(file + "-wal")
+			return string(data) + string(log)
+		}
+		synctest.Test(t, func(t *testing.T) {
+			m := open(t, history.Options{File: file})
+			defer m.h.CloseFile()
+			m.say("two").Stored()
+			synctest.Wait()
+			must(t, os.Remove(file+"-shm"))
+			if isReplaced {
+				must(t, os.WriteFile(file+"-shm", []byte("another"), 0o600))
+			}
+			before := contents()
+			m.say("refused").Stored()
+			if m.h.Close(t.Context()); contents() != before {
+				t.Errorf("replaced: %v; the stop has changed the history", isReplaced)
+			}
+			if _, err := os.Stat(file + "-gap"); err != nil {
+				t.Errorf("nothing tells of the refused message: %v", err)
+			}
+		})
+	}
+}

@@ -18,6 +18,7 @@ var (
 	errReplaced = errors.New("it was replaced while the server runs: put it back, or start the server again")
 	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
+	errUnshared = errors.New("its -shm file was deleted or replaced: keep the -wal file, and start the server again")
 
 	errLogLost     = errors.New("before you stop it, make room on the disk and end other readers, or the history can be destroyed")
 	errLogDeleted  = fmt.Errorf("%w; %w", errDeleted, errLogLost)
@@ -79,6 +80,17 @@ func (l *Log) present() error {
 		}
 	}
 	return nil
+}
+
+// checkShared returns errUnshared if only the -shm file is gone. Other programs then make their own, and
+// we see neither their locks nor their changes. Even closing the file could destroy it.
+func (l *Log) checkShared() error {
+	for _, w := range l.watched {
+		if info, _ := w.stat(w.name); os.SameFile(info, w.file) == (w.name == l.lock.name+"-shm") {
+			return nil
+		}
+	}
+	return errUnshared
 }
 
 // secureLog keeps SQLite's log of changes from harming a file. If one of the two was emptied, it

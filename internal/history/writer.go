@@ -316,11 +316,11 @@ func (l *Log) Close(ctx context.Context) {
 	if err == nil && l.present() == nil {
 		l.noteDamage(l.file.try(l.noteSetBack))
 	}
-	if l.unkept > 0 && !l.isDamaged() {
+	if l.unkept > 0 && !l.isDamaged() && l.checkShared() == nil {
 		_ = l.storeGap() // if this fails, the mark remains
 	}
 	l.markGap()
-	if err = cmp.Or(err, l.file.syncError()); err == nil { // else the next start does what is left
+	if err = cmp.Or(err, l.file.syncError(), l.checkShared()); err == nil { // else the next start does what is left
 		err = l.closeFile()
 	}
 	if err != nil {
