@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -244,23 +245,19 @@ func (f *file) mergeAll(ctx context.Context) error {
 
 // beginMergeAll begins to merge all parts into the top level of the index. Only there does FTS5 drop
 // erased words. A negative budget asks for that, but FTS5 goes up just one level if all parts are
-// on the same one. So we ask twice, and add a part to the lowest level in between.
+// on the same one. So we ask twice. The first merge takes a filler up, and deleting that adds a part below.
 func beginMergeAll(ctx context.Context, tx *sql.Tx) error {
-	const (
-		hasTwoPages = "SELECT EXISTS (SELECT 1 FROM word_data LIMIT 1 OFFSET 3)" // two rows are not pages
-		addPart     = "INSERT INTO word (rowid, text) VALUES (-1, 'x'); INSERT INTO word (word, rowid, text) VALUES ('delete', -1, 'x')"
-	)
-	var isLarger bool
-	_, err := merge(ctx, tx, -mergePages/2)
-	if err = cmp.Or(err, tx.QueryRow(hasTwoPages).Scan(&isLarger)); err != nil {
-		return err
+	filler := strings.Repeat("x ", 5000) // two pages, or FTS5 would move a small index down to the next part
+	for _, addPart := range []string{
+		"INSERT INTO word (rowid, text) VALUES (-1, ?)",
+		"INSERT INTO word (word, rowid, text) VALUES ('delete', -1, ?)",
+	} {
+		if _, err := tx.Exec(addPart, filler); err != nil {
+			return err
+		}
+		if _, err := merge(ctx, tx, -mergePages/2); err != nil {
+			return err
+		}
 	}
-	if !isLarger { // FTS5 would move it down to the new part
-		_, err = tx.ExecContext(ctx, "INSERT INTO word (word) VALUES ('rebuild')")
-		return err
-	}
-	if _, err = tx.Exec(addPart); err == nil {
-		_, err = merge(ctx, tx, -mergePages/2)
-	}
-	return err
+	return nil
 }

@@ -309,7 +309,7 @@ func TestEraseDropsWordsFromEachShapeOfIndex(t *testing.T) {
 		}
 		do(optimize)
 		if c.byHand {
-			do("DELETE FROM message WHERE sender = 'bob'; "+optimize)
+			do("DELETE FROM message WHERE sender = 'bob'; " + optimize)
 		}
 		synctest.Test(t, func(t *testing.T) {
 			open(t, history.Options{File: file})
