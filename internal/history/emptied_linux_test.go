@@ -109,31 +109,41 @@ func TestIndexOfTheLogEmptied(t *testing.T) {
 
 // After somebody has deleted that index, other programs make their own. The server no longer sees
 // their locks or changes, so whatever it writes can destroy the history.
-func TestStopWritesNothingWithoutTheIndexOfTheLog(t *testing.T) {
-	for _, isReplaced := range []bool{false, true} {
-		file := stored(t, "one")
-		contents := func() string {
-			data, _ := os.ReadFile(file)
-			log, _ := os.ReadFile(file + "-wal")
-			return string(data) + string(log)
-		}
-		synctest.Test(t, func(t *testing.T) {
-			m := open(t, history.Options{File: file})
-			defer m.h.CloseFile()
-			m.say("two").Stored()
-			synctest.Wait()
-			must(t, os.Remove(file+"-shm"))
-			if isReplaced {
-				must(t, os.WriteFile(file+"-shm", []byte("another"), 0o600))
-			}
-			before := contents()
-			m.say("refused").Stored()
-			if m.h.Close(t.Context()); contents() != before {
-				t.Errorf("replaced: %v; the stop has changed the history", isReplaced)
-			}
-			if _, err := os.Stat(file + "-gap"); err != nil {
-				t.Errorf("nothing tells of the refused message: %v", err)
-			}
+func TestNoWritesWithoutTheIndexOfTheLog(t *testing.T) {
+	for _, then := range []string{"nothing", "replace it", "put it back", "move the file", "empty the file"} {
+		t.Run(then, func(t *testing.T) {
+			file := stored(t, "one")
+			synctest.Test(t, func(t *testing.T) {
+				m := open(t, history.Options{File: file})
+				defer m.h.CloseFile()
+				m.say("two").Stored()
+				synctest.Wait()
+				must(t, os.Rename(file+"-shm", file+".ours"))
+				if then != "nothing" {
+					must(t, os.WriteFile(file+"-shm", []byte("another"), 0o600))
+				}
+				if err := m.h.Disk().Err; err == nil || strings.Contains(err.Error(), "put it back") {
+					t.Errorf("the disk: %v", err)
+				}
+				want, err := os.ReadFile(file + "-wal")
+				switch must(t, err); then {
+				case "put it back":
+					must(t, os.Rename(file+".ours", file+"-shm"))
+				case "move the file":
+					must(t, os.Rename(file, file+".moved"))
+				case "empty the file": // as cp does, so the log no longer fits
+					must(t, os.Truncate(file, 0))
+					want = nil
+				}
+				m.say("refused").Stored()
+				m.h.Close(t.Context())
+				if got, _ := os.ReadFile(file + "-wal"); string(got) != string(want) {
+					t.Errorf("the log of changes has %d bytes, want the same %d", len(got), len(want))
+				}
+				if _, err := os.Stat(file + "-gap"); err != nil {
+					t.Errorf("nothing tells of the refused message: %v", err)
+				}
+			})
 		})
 	}
 }

@@ -36,7 +36,7 @@ func TestFileGoneWhileRunning(t *testing.T) {
 			return os.Rename(file+".new", file)
 		},
 	} {
-		for _, end := range []string{"", "-wal", "-shm"} {
+		for _, end := range []string{"", "-wal"} { // -shm: see TestNoWritesWithoutTheIndexOfTheLog
 			t.Run(name+end, func(t *testing.T) {
 				var log bytes.Buffer
 				file := newFile(t)

@@ -68,6 +68,8 @@ type Log struct {
 	lock    *lock
 	watched []watched
 
+	unshared atomic.Bool // another program has made its own -shm file
+
 	backedUp atomic.Int64 // see [Log.BackedUp]
 	recorded atomic.Int64 // the value of unkept that the file has
 	stored   int64        // the file's newest ID after our last commit; the writer owns it

@@ -18,7 +18,10 @@ var (
 	errReplaced = errors.New("it was replaced while the server runs: put it back, or start the server again")
 	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
-	errUnshared = errors.New("its -shm file was deleted or replaced: keep the -wal file, and start the server again")
+
+	// Other programs then make their own -shm file, so we miss their locks and changes.
+	// Even closing the history could destroy it.
+	errUnshared = errors.New("the -shm file was deleted or replaced: keep the -wal file, and start the server again")
 
 	errLogLost     = errors.New("before you stop it, make room on the disk and end other readers, or the history can be destroyed")
 	errLogDeleted  = fmt.Errorf("%w; %w", errDeleted, errLogLost)
@@ -57,7 +60,13 @@ func (l *Log) watch() error {
 
 // present says which of the files is not what it was.
 func (l *Log) present() error {
+	if l.unshared.Load() {
+		return errUnshared
+	}
 	for _, w := range l.watched {
+		if w.name == l.lock.name+"-shm" { // the last one
+			return l.checkShared(w)
+		}
 		info, err := w.stat(w.name)
 		switch isLog := w.name == l.lock.name+"-wal"; {
 		case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
@@ -70,8 +79,6 @@ func (l *Log) present() error {
 			}
 		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
 			err = errDamaged
-		case err == nil && w.name == l.lock.name+"-shm" && info.Size() == 0:
-			err = errEmptied
 		case err == nil:
 			err = l.file.syncError()
 		}
@@ -82,15 +89,20 @@ func (l *Log) present() error {
 	return nil
 }
 
-// checkShared returns errUnshared if only the -shm file is gone. Other programs then make their own, and
-// we see neither their locks nor their changes. Even closing the file could destroy it.
-func (l *Log) checkShared() error {
-	for _, w := range l.watched {
-		if info, _ := w.stat(w.name); os.SameFile(info, w.file) == (w.name == l.lock.name+"-shm") {
-			return nil
-		}
+// checkShared is present for the -shm file. Once another program has made its own, it is too late to put ours back.
+func (l *Log) checkShared(w watched) error {
+	switch info, err := w.stat(w.name); {
+	case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
+		return errUnshared
+	case err != nil:
+		return err
+	case !os.SameFile(info, w.file):
+		l.unshared.Store(true)
+		return errUnshared
+	case info.Size() == 0:
+		return fmt.Errorf("%s: %w", w.name, errEmptied)
 	}
-	return errUnshared
+	return nil
 }
 
 // secureLog keeps SQLite's log of changes from harming a file. If one of the two was emptied, it
@@ -104,7 +116,7 @@ func (l *Log) secureLog() {
 		_ = l.file.log.Truncate(0) // the damage itself is reported
 	} else if info, _ := os.Lstat(l.lock.name); os.SameFile(info, l.lock.held) {
 		l.file.followed.Store(false)
-	} else if l.file.awaitDisk(closeTime) == nil && !l.file.followed.Swap(true) {
+	} else if !l.unshared.Load() && l.file.awaitDisk(closeTime) == nil && !l.file.followed.Swap(true) {
 		if l.file.emptyLog() != nil {
 			l.file.followed.Store(false)
 		}

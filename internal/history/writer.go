@@ -316,11 +316,11 @@ func (l *Log) Close(ctx context.Context) {
 	if err == nil && l.present() == nil {
 		l.noteDamage(l.file.try(l.noteSetBack))
 	}
-	if l.unkept > 0 && !l.isDamaged() && l.checkShared() == nil {
+	if l.unkept > 0 && !l.isDamaged() && !errors.Is(l.present(), errUnshared) {
 		_ = l.storeGap() // if this fails, the mark remains
 	}
 	l.markGap()
-	if err = cmp.Or(err, l.file.syncError(), l.checkShared()); err == nil { // else the next start does what is left
+	if err = cmp.Or(err, l.file.syncError()); err == nil { // else the next start does what is left
 		err = l.closeFile()
 	}
 	if err != nil {
@@ -333,6 +333,9 @@ func (l *Log) Close(ctx context.Context) {
 // this name. SQLite empties its log only if no other program has the file open.
 func (l *Log) closeFile() error {
 	l.secureLog()
+	if err := l.present(); errors.Is(err, errUnshared) {
+		return err
+	}
 	for until := time.Now().Add(queryTime); l.present() == nil; time.Sleep(retryTime) {
 		if !isLocked(l.file.emptyLog()) || l.file.hurry.Load() || time.Now().After(until) {
 			break // the warning follows
