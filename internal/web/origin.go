@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"time"
 )
 
 // Origin is a host under whose name we are known, and whose pages may connect.
@@ -128,22 +130,38 @@ func (h *handler) isOwn(r *http.Request) bool {
 		return true
 	}
 	ip, err := netip.ParseAddr(host)
-	return err == nil && (ip.IsLoopback() || isOurs(ip, r))
+	return err == nil && (ip.IsLoopback() || h.isOurs(ip, r))
 }
 
 // isOurs reports whether ip is an address of this machine.
-func isOurs(ip netip.Addr, r *http.Request) bool {
+func (h *handler) isOurs(ip netip.Addr, r *http.Request) bool {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	if tcp, ok := local.(*net.TCPAddr); ok && tcp.AddrPort().Addr().Unmap() == ip {
 		return true
 	}
-	addrs, _ := net.InterfaceAddrs() // without them there is only the one above
-	for _, addr := range addrs {
-		if ours, err := netip.ParsePrefix(addr.String()); err == nil && ours.Addr().Unmap() == ip {
-			return true
+	return h.machine.has(ip)
+}
+
+// addresses are those of this machine. With many interfaces, listing them takes milliseconds.
+type addresses struct {
+	mu   sync.Mutex // guards all below
+	all  []netip.Addr
+	read time.Time
+}
+
+func (a *addresses) has(ip netip.Addr) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if time.Since(a.read) > time.Second {
+		addrs, _ := net.InterfaceAddrs() // without them there is only that of the connection
+		a.all, a.read = nil, time.Now()
+		for _, addr := range addrs {
+			if ours, err := netip.ParsePrefix(addr.String()); err == nil {
+				a.all = append(a.all, ours.Addr().Unmap())
+			}
 		}
 	}
-	return false
+	return slices.Contains(a.all, ip)
 }
 
 // ownOrigin reports whether the page that sends a request may connect (P-91). Its

@@ -256,3 +256,15 @@ func TestAdviceKeepsHTTPS(t *testing.T) {
 		}
 	}
 }
+
+// Anybody can send such requests, and a machine can have thousands of addresses.
+func TestForeignAddressCostsNoMoreThanAName(t *testing.T) {
+	h := web.New(web.Options{})
+	cost := func(host string) float64 {
+		r := httptest.NewRequest(http.MethodGet, "http://"+host+"/", nil)
+		return testing.AllocsPerRun(200, func() { h.ServeHTTP(httptest.NewRecorder(), r) })
+	}
+	if address, name := cost("203.0.113.77"), cost("evil.example"); address > name+5 {
+		t.Errorf("%v allocations for an address, and %v for a name", address, name)
+	}
+}

@@ -28,11 +28,14 @@ type Options struct {
 	Go func(func()) bool
 }
 
-type handler struct{ Options }
+type handler struct {
+	Options
+	machine addresses
+}
 
 // New returns what answers browsers.
 func New(opts Options) http.Handler {
-	h := &handler{opts}
+	h := &handler{Options: opts}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ws", h.socket)
 	mux.HandleFunc("POST /ws", h.socket) // a page asks why it was refused: browsers send Origin with POST
