@@ -32,6 +32,12 @@ const refusedPause = 60;
 /** Milliseconds that an answer or a connection may take. After that the connection is lost. */
 const timeout = 10_000;
 
+/** On a slow link, the timeout grows up to this. A page sees nothing of a long line until it is complete. */
+const maxTimeout = 40_000;
+
+/** The end of a timeout has its own timer. After a pause, Firefox runs timers before it delivers what has arrived. */
+const lastLook = 1000;
+
 /** The connection was lost before the answer. */
 export class Disconnected extends Error {}
 
@@ -63,6 +69,8 @@ export class Wire {
   #partial = null;
   #tries = 0;
   #until = 0;
+  /** The present timeout. */
+  #patience = timeout;
   /** The close code of the last connection that was open; failed tries do not change it. */
   #code = 0;
   /** Has the present connection been open? */
@@ -137,7 +145,17 @@ export class Wire {
    */
   #setTimeout(waiting) {
     clearTimeout(this.#timeout);
-    this.#timeout = waiting ? setTimeout(() => this.disconnect("no answer"), timeout) : undefined;
+    if (!waiting) return;
+    const limit = this.#opened ? this.#patience : timeout;
+    this.#timeout = setTimeout(() => {
+      this.#timeout = setTimeout(() => this.#timedOut(), lastLook);
+    }, limit - lastLook);
+  }
+
+  /** If even a new connection was too slow, the same time may never be enough. */
+  #timedOut() {
+    if (this.#opened && this.#tries > 0) this.#patience = Math.min(this.#patience + timeout, maxTimeout);
+    this.disconnect("no answer");
   }
 
   /** @param {string} frame */

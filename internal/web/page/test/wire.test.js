@@ -83,7 +83,8 @@ test("a connection that does not open in time is lost", () => {
   sockets[0].close();
   mock.timers.tick(1_200);
   assert.equal(links.at(-1).state, "connecting");
-  mock.timers.tick(9_999);
+  mock.timers.tick(9_000);
+  mock.timers.tick(999);
   assert.equal(links.at(-1).state, "connecting");
   mock.timers.tick(1);
   assert.equal(links.at(-1).state, "waiting");
@@ -106,7 +107,8 @@ test("a connection without an answer is lost", async () => {
 
 test("a connection without any line after a request is lost", async () => {
   const request = wire.request("users");
-  mock.timers.tick(9_999);
+  mock.timers.tick(9_000);
+  mock.timers.tick(999);
   assert.equal(links.at(-1).state, "open");
   mock.timers.tick(1);
   await assert.rejects(request, Disconnected);
@@ -122,4 +124,24 @@ test("a short message does not keep the rest of its frame in memory", () => {
   for (let i = 0; i < 1000; i++) sockets[0].receive(`joke ${"x".repeat(15_000)}`, `privmsg eve hello for the ${i}th time`);
   const each = (used() - before) / received.length;
   assert.ok(each < 5000, `${each} bytes for each message`);
+});
+
+test("after a pause of the page, an answer that has arrived still counts", async () => {
+  const request = wire.request("users");
+  mock.timers.tick(12_000);
+  await sockets[0].receive("users bob");
+  assert.deepEqual((await request).line.words, ["bob"]);
+});
+
+test("each greeting that times out gives the next one more time, up to a limit", () => {
+  const waits = [];
+  for (let i = 0; i < 6; i++) {
+    wire.request("history").catch(() => {});
+    const began = Date.now();
+    while (links.at(-1).state === "open") mock.timers.tick(1000);
+    waits.push((Date.now() - began) / 1000);
+    wire.connect();
+    sockets.at(-1).open();
+  }
+  assert.deepEqual(waits, [10, 10, 20, 30, 40, 40]);
 });
