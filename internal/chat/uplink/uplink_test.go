@@ -377,3 +377,13 @@ func TestTimeoutLosesNoWaitingMessage(t *testing.T) {
 		}
 	})
 }
+
+func TestLongListOfUsersIsPolledLessOften(t *testing.T) {
+	for people, helps := range map[int]int{150: 0, 350: 2, 5000: 5} {
+		list := strings.Repeat(" bob", people)
+		round := strings.Repeat("|> help|supported login msg", helps) + "|> users|users ann" + list
+		run(t, []string{greeting + list + round + round + "|close"}, func(t *testing.T, u *uplink.Uplink) {
+			reach(t, u, uplink.Waiting)
+		})
+	}
+}

@@ -18,6 +18,7 @@ type visit struct {
 	conn       *client.Client
 	probe      proto.Verb // the command of a poll
 	pollAt     time.Time
+	listAt     time.Time // earlier polls leave out the users
 	sendAt     time.Time // no message leaves earlier
 	pace       time.Duration
 	overBudget *Request // has waited once for the budget of our address
@@ -156,16 +157,25 @@ func (v *visit) step(ctx context.Context) error {
 // poll lists the users, measures the round trip, and finds a server that hangs. It also
 // claims our name once it is free: a broken connection holds it for a while (P-11).
 func (v *visit) poll(ctx context.Context) error {
-	began := time.Now()
-	err := v.ask(ctx, proto.Command{Verb: v.probe}).Err
+	began, probe := time.Now(), v.probe
+	if began.Before(v.listAt) && !isTemporary(v.status.Err) {
+		probe = proto.Help
+	}
+	err := v.ask(ctx, proto.Command{Verb: probe}).Err
 	v.status.RoundTrip, v.pollAt = time.Since(began), time.Now().Add(pollPeriod)
-	if isRefusal(err) && !isTemporary(err) {
+	if probe == proto.Users && isRefusal(err) && !isTemporary(err) {
 		v.probe = proto.Help
 	}
 	if err == nil && isTemporary(v.status.Err) && !slices.Contains(v.status.Users, v.name) {
 		err = v.login(ctx)
 	}
 	return fatal(err)
+}
+
+// listLife is how long a list of so many users is new enough. All of them poll it, so the traffic grows
+// with the square of their number.
+func listLife(users int) time.Duration {
+	return min(time.Duration(users-100)*50*time.Millisecond, 30*time.Second)
 }
 
 // serve sends a queued request and reports its answer.
@@ -223,7 +233,7 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 	case proto.Login:
 		if a.Err = v.conn.Login(ctx, name); a.Err == nil {
 			v.name, v.status.Name, v.status.Err = name, name, nil
-			v.pollAt = time.Now() // the list of users has changed
+			v.pollAt, v.listAt = time.Now(), time.Now() // the list of users has changed
 		}
 	case proto.Msg:
 		receipt, err := v.conn.SayStamped(ctx, text)
@@ -233,6 +243,7 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 		a.Err = v.conn.Whisper(ctx, name, text)
 	case proto.Users:
 		v.status.Users, a.Err = v.conn.Users(ctx)
+		v.listAt = time.Now().Add(listLife(len(v.status.Users)))
 	case proto.Help:
 		v.status.Commands, a.Err = v.conn.Help(ctx)
 	case proto.Joke:

@@ -15,7 +15,7 @@ import { TokenView } from "./token.js";
 import { WireView } from "./wireview.js";
 
 /**
- * Milliseconds between two requests for the list of users, while the page is visible and
+ * Milliseconds between two polls, usually for the list of users, while the page is visible and
  * while it is hidden. A request without an answer also shows that the connection is lost.
  */
 const pollVisible = 5000;

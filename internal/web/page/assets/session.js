@@ -19,6 +19,13 @@ const maxBlocks = 5;
 /** Milliseconds until the next request for older messages, if the server has refused one. */
 const refusedPause = 2000;
 
+/**
+ * Returns for how many milliseconds a list of so many people is new enough. Everybody loads it, so the
+ * traffic grows with the square of their number.
+ * @param {number} people
+ */
+const listLife = (people) => Math.min(50 * (people - 100), 30_000);
+
 /** The server's reasons, as users read them. @type {Record<string, string>} */
 const reasons = {
   unauthorized: "not sent: log in to send private messages",
@@ -43,6 +50,9 @@ export class Session {
   commands = new Set();
   /** Public messages that arrive while older ones are still missing. @type {Line[] | null} */
   #deferred = null;
+  /** The time from which a poll loads the people again. */
+  #listAt = 0;
+  #polling = false;
   #loading = false;
   #pausing = false;
   #failedLogins = 0;
@@ -166,13 +176,27 @@ export class Session {
   async loadPeople() {
     const { line } = await this.#wire.request("users");
     if (line.kind === "users") this.#chat.setPeople(line.words);
+    this.#listAt = performance.now() + listLife(this.#chat.people.length);
+  }
+
+  /** Any answer shows that the connection works. On a slow link, further polls would pile up behind it. */
+  async #poll() {
+    if (this.#polling) return;
+    this.#polling = true;
+    try {
+      const { current, people } = this.#chat;
+      const due = performance.now() >= this.#listAt || (current && !people.includes(current));
+      await (due ? this.loadPeople() : this.#wire.request("help"));
+    } finally {
+      this.#polling = false;
+    }
   }
 
   /** Connects now, or checks whether the connection still works. */
   wake() {
     if (this.link.farewell) return;
     if (this.link.state === "waiting") this.#wire.connect();
-    else if (this.ready) this.loadPeople().catch(ignoreDisconnect);
+    else if (this.ready) this.#poll().catch(ignoreDisconnect);
   }
 
   /**
