@@ -110,7 +110,7 @@ func TestIndexOfTheLogEmptied(t *testing.T) {
 // After somebody has deleted that index, other programs make their own. The server no longer sees
 // their locks or changes, so whatever it writes can destroy the history.
 func TestNoWritesWithoutTheIndexOfTheLog(t *testing.T) {
-	for _, then := range []string{"nothing", "replace it", "put it back", "move the file", "empty the file"} {
+	for _, then := range []string{"nothing", "replace it", "put it back", "move the file", "delete the log", "empty the file"} {
 		t.Run(then, func(t *testing.T) {
 			file := stored(t, "one")
 			synctest.Test(t, func(t *testing.T) {
@@ -131,6 +131,8 @@ func TestNoWritesWithoutTheIndexOfTheLog(t *testing.T) {
 					must(t, os.Rename(file+".ours", file+"-shm"))
 				case "move the file":
 					must(t, os.Rename(file, file+".moved"))
+				case "delete the log":
+					must(t, os.Remove(file+"-wal"))
 				case "empty the file": // as cp does, so the log no longer fits
 					must(t, os.Truncate(file, 0))
 					want = nil

@@ -19,9 +19,7 @@ var (
 	errEmptied  = errors.New("it was emptied while the server runs: start the server again")
 	errDamaged  = errors.New("it or its -wal file was truncated or overwritten while the server runs: stop the server, and restore the file")
 
-	// Other programs then make their own -shm file, so we miss their locks and changes.
-	// Even closing the history could destroy it.
-	errUnshared = errors.New("the -shm file was deleted or replaced: keep the -wal file, and start the server again")
+	errUnshared = errors.New("the -shm file was deleted or replaced: start the server again, and keep the -wal file with this history")
 
 	errLogLost     = errors.New("before you stop it, make room on the disk and end other readers, or the history can be destroyed")
 	errLogDeleted  = fmt.Errorf("%w; %w", errDeleted, errLogLost)
@@ -63,6 +61,11 @@ func (l *Log) present() error {
 	if l.unshared.Load() {
 		return errUnshared
 	}
+	return l.checkNames()
+}
+
+// checkNames looks at the files as they are now.
+func (l *Log) checkNames() error {
 	for _, w := range l.watched {
 		if w.name == l.lock.name+"-shm" { // the last one
 			return l.checkShared(w)
@@ -89,7 +92,8 @@ func (l *Log) present() error {
 	return nil
 }
 
-// checkShared is present for the -shm file. Once another program has made its own, it is too late to put ours back.
+// checkShared checks the -shm file. Without it, other programs make their own, and we miss their locks and
+// changes. Then it is too late to put ours back, and even closing the history could destroy it.
 func (l *Log) checkShared(w watched) error {
 	switch info, err := w.stat(w.name); {
 	case errors.Is(err, fs.ErrNotExist), err == nil && isUnlinked(info) && !isUnlinked(w.file):
@@ -141,7 +145,7 @@ func (l *Log) adviseRescue() bool {
 // closed. A checkpoint instead could stop halfway, and leave the file damaged. If another file has
 // that name, it only reports the danger.
 func (l *Log) rescueLog() {
-	if !errors.Is(l.present(), errLogLost) || l.file.uncopied() == 0 {
+	if !errors.Is(l.checkNames(), errLogLost) || l.file.uncopied() == 0 {
 		return
 	}
 	to, err := os.OpenFile(l.file.log.Name(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -333,16 +333,16 @@ func (l *Log) Close(ctx context.Context) {
 // this name. SQLite empties its log only if no other program has the file open.
 func (l *Log) closeFile() error {
 	l.secureLog()
-	if err := l.present(); errors.Is(err, errUnshared) {
-		return err
-	}
 	for until := time.Now().Add(queryTime); l.present() == nil; time.Sleep(retryTime) {
 		if !isLocked(l.file.emptyLog()) || l.file.hurry.Load() || time.Now().After(until) {
 			break // the warning follows
 		}
 	}
+	err := l.present()
 	l.rescueLog()
-	err := l.file.close()
+	if !errors.Is(err, errUnshared) {
+		err = l.file.close()
+	}
 	if logSize(l.lock.name) > 0 {
 		l.log.Warn("the -wal file still has changes: if you move or replace the history, keep this file with the old one",
 			"file", l.lock.name+"-wal")
