@@ -147,6 +147,8 @@ func diagnose(err error) error {
 	return err
 }
 
-// IsPoll reports whether a line on the wire asks for the users or lists them, which the
-// uplink does every few seconds.
-func IsPoll(line []byte) bool { return bytes.HasPrefix(line, []byte("users")) }
+// IsPoll reports whether a line on the wire is a command that the uplink sends every few seconds,
+// or its answer.
+func IsPoll(line []byte) bool {
+	return bytes.HasPrefix(line, []byte("users")) || bytes.HasPrefix(line, []byte("help")) || bytes.HasPrefix(line, []byte("supported"))
+}

@@ -175,8 +175,9 @@ export class Session {
 
   async loadPeople() {
     const { line } = await this.#wire.request("users");
-    if (line.kind === "users") this.#chat.setPeople(line.words);
-    this.#listAt = performance.now() + listLife(this.#chat.people.length);
+    if (line.kind !== "users") return;
+    this.#chat.setPeople(line.words);
+    this.#listAt = performance.now() + listLife(line.words.length);
   }
 
   /** Any answer shows that the connection works. On a slow link, further polls would pile up behind it. */

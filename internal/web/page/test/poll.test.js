@@ -5,7 +5,7 @@ import { Session } from "../assets/session.js";
 import { FakeSocket, stopTime } from "./fake.js";
 
 /** Returns the commands of a page in seven polls, among so many people. */
-async function polls(people, { answered = true, current = "" } = {}) {
+async function polls(people, { instead = "", current = "" } = {}) {
   stopTime();
   const [chat, socket] = [new Chat(), new FakeSocket()];
   const answers = { users: `users${" bob".repeat(people)}`, help: "supported msg" };
@@ -17,7 +17,7 @@ async function polls(people, { answered = true, current = "" } = {}) {
   for (let i = 0; i < 7; i++) {
     mock.timers.tick(5000);
     session.wake();
-    await socket.receive(answered ? answers[socket.sent.at(-1)] : "msg bob hi");
+    await socket.receive(instead || answers[socket.sent.at(-1)]);
   }
   return socket.sent.join(" ");
 }
@@ -33,5 +33,9 @@ test("the page soon learns that the other person of a conversation has come", as
 });
 
 test("polls do not pile up on a slow link", async () => {
-  assert.equal(await polls(1, { answered: false }), "users");
+  assert.equal(await polls(1, { instead: "msg bob hi" }), "users");
+});
+
+test("a refused list is requested again in the next poll", async () => {
+  assert.match(await polls(5000, { instead: "cmderr too many requests" }), /users users$/);
 });
