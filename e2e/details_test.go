@@ -105,6 +105,9 @@ func TestFocusStays(t *testing.T) {
 	press(`document.querySelector("#hide-wire")`)
 	s.stop()
 	press(`document.querySelector("#retry")`)
+	tb.wait(`(document.querySelector("#retry").focus(), document.activeElement.id === "retry")`)
+	tb.wait(`dispatchEvent(new Event("online")) && document.activeElement.id !== "retry"`)
+	focused("a try that the page began itself")
 }
 
 // TestCopying copies the log. The copy has names and texts, but no buttons or hidden parts.

@@ -99,6 +99,13 @@ byId("retry").addEventListener("click", () => {
   focusText();
 });
 
+/** The page's own next try hides the button too, which must not take the focus along. */
+function drawRetry() {
+  const hidden = session.link.state !== "waiting";
+  if (hidden && document.activeElement === byId("retry")) focusText();
+  byId("retry").hidden = hidden;
+}
+
 let due = false;
 /** The conversation that was last drawn. */
 let drawn = chat.current;
@@ -127,7 +134,7 @@ function draw() {
   document.body.dataset.state = now.state;
   write(byId("status-text"), now.text);
   write(byId("status-seconds"), now.seconds > 0 ? ` ${now.seconds} s${now.state === "blocked" ? " left" : ""}` : "");
-  byId("retry").hidden = session.link.state !== "waiting";
+  drawRetry();
   login.draw();
   token.draw();
   conversations.draw();
