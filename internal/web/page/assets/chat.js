@@ -303,7 +303,9 @@ export class Chat {
   #limit(c) {
     if (c.name !== room) return this.#limitPrivate();
     const { length } = c.messages;
-    if (!this.reading || this.current !== room) {
+    // An old message of ours stays. With its ID, it would hide that those behind it are missing.
+    const waits = c.messages.some((m, i) => m.state === "waiting" && i < length - truncatedRoom);
+    if (!waits && (!this.reading || this.current !== room)) {
       if (length > maxRoom) this.#truncate(c, truncatedRoom);
     } else if (length > maxWhileReading || c.size > maxSizeWhileReading) this.#truncate(c, length - truncatedRoom);
   }

@@ -33,3 +33,13 @@ test("a message that is sent again leaves the mark of new messages", () => {
   chat.unmark();
   assert.equal(chat.room.firstNew, null);
 });
+
+test("a flood before our answer leaves no hole behind our message", () => {
+  const chat = new Chat();
+  const m = chat.addOwn("", "mine");
+  for (let id = 2; id <= 1200; id++) chat.receive({ id, from: "bob", text: "flood" });
+  chat.confirm(chat.room, m, { id: 1, time: null });
+  assert.equal(chat.room.messages.length, chat.room.newest - chat.room.oldest + 1);
+  chat.receive({ id: 1201, from: "bob", text: "flood" });
+  assert.equal(chat.room.messages.length, 500);
+});
