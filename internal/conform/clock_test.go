@@ -2,10 +2,12 @@ package conform
 
 import (
 	"context"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"parley/internal/conform/record"
 	"parley/internal/conform/rig"
 )
 
@@ -52,6 +54,17 @@ func TestLimitOnABusyMachine(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDeadlineOnABusyMachine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		busy := &T{ctx: t.Context(), log: &record.Log{}, clock: &clock{last: time.Now()}}
+		silent, _ := net.Pipe()
+		deadline := time.Now().Add(time.Second)
+		if _, came := newPeer(busy, "client", silent).LineBy(deadline); came || time.Since(deadline) != 0 {
+			t.Errorf("a line came: %v; %v after the deadline", came, time.Since(deadline))
+		}
+	})
 }
 
 // miss pretends that the checker could not run for d.

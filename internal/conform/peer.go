@@ -2,6 +2,7 @@ package conform
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net"
 	"os"
@@ -190,7 +191,11 @@ func (p *Peer) Overheard() []string {
 // next returns the next line that belongs to this check. The error says how the stream
 // ended, or is [os.ErrDeadlineExceeded].
 func (p *Peer) next(within time.Duration) (line string, err error) {
-	return p.nextExcept(within, func(line string) bool { return p.t.isForeign(line) || p.skips != nil && p.skips(line) })
+	return p.nextExcept(within, p.passesOver)
+}
+
+func (p *Peer) passesOver(line string) bool {
+	return p.t.isForeign(line) || p.skips != nil && p.skips(line)
 }
 
 // Limits for the skipped lines that are stored: how many, and how long each may be.
@@ -204,9 +209,13 @@ func skipNone(string) bool { return false }
 
 // nextExcept is next with another rule for which lines to skip.
 func (p *Peer) nextExcept(within time.Duration, skips func(line string) bool) (string, error) {
-	p.t.waitsFor("a line to %s", p.Who)
 	ctx, cancel := p.t.within(within)
 	defer cancel()
+	return p.nextUntil(ctx, skips)
+}
+
+func (p *Peer) nextUntil(ctx context.Context, skips func(line string) bool) (string, error) {
+	p.t.waitsFor("a line to %s", p.Who)
 	for {
 		if answer, ok := p.nextMissing(); ok {
 			return answer, nil
@@ -234,6 +243,15 @@ func (p *Peer) nextExcept(within time.Duration, skips func(line string) bool) (s
 // stream ends. Use it for lines that a program may send but need not.
 func (p *Peer) Line(within time.Duration) (line string, ok bool) {
 	line, err := p.next(within)
+	return line, err == nil
+}
+
+// LineBy is [Peer.Line] with a deadline that a busy machine does not extend. Use it while the
+// program waits for the checker: its own timeouts are not extended either.
+func (p *Peer) LineBy(deadline time.Time) (line string, ok bool) {
+	ctx, cancel := context.WithDeadline(p.t.ctx, deadline)
+	defer cancel()
+	line, err := p.nextUntil(ctx, p.passesOver)
 	return line, err == nil
 }
 

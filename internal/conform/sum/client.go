@@ -92,7 +92,7 @@ var scriptChecks = []*conform.Check{
 			p, sum := asked(t)
 			t.Note("The answer comes %v late. Until then, the client must send nothing.", late)
 			began := time.Now()
-			line, sent := p.Line(late)
+			line, sent := p.LineBy(began.Add(late))
 			left := line == "game over" || !sent && p.IsDropped()
 			if waited := time.Since(began); left && waited >= ownTimeout {
 				t.Remark("it gives up after %v without an answer; a busy server may need longer", waited.Round(time.Second))
