@@ -378,6 +378,14 @@ func TestTimeoutLosesNoWaitingMessage(t *testing.T) {
 	})
 }
 
+func TestIsPoll(t *testing.T) {
+	for line, want := range map[string]bool{"users": true, "users ann": true, "help": true, "supported msg": true, "msg bob help": false} {
+		if uplink.IsPoll([]byte(line)) != want {
+			t.Errorf("%q: want %v", line, want)
+		}
+	}
+}
+
 func TestLongListOfUsersIsPolledLessOften(t *testing.T) {
 	for people, helps := range map[int]int{150: 0, 350: 2, 5000: 5} {
 		list := strings.Repeat(" bob", people)
