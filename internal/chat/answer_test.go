@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"strings"
 	"testing"
 
 	"parley/client"
@@ -69,5 +70,15 @@ func TestFailureElsewhereIsTold(t *testing.T) {
 	c.answerAll(&client.Refused{Reason: "recipient busy"})
 	if _, end := c.Current.Span(); c.Current.At(end-1).Text != "Your message to @bob was not sent: recipient busy." {
 		t.Errorf("the last entry is %q", c.Current.At(end-1))
+	}
+}
+
+func TestWaitForTheNameIsTold(t *testing.T) {
+	c := New(Options{})
+	for i, want := range []string{"Your messages wait", "without a name"} {
+		c.Handle(uplink.Status{State: uplink.Online, Err: client.ErrNameTaken, Reclaiming: i == 0})
+		if _, end := c.Current.Span(); !strings.Contains(c.Current.At(end-1).Text, want) {
+			t.Errorf("got %q, want %q", c.Current.At(end-1), want)
+		}
 	}
 }

@@ -163,6 +163,8 @@ func (c *Chat) change(now uplink.Status) {
 		c.welcome(public)
 	case now.State == uplink.Online && now.Name != was.Name:
 		c.tell("You are now %s.", now.Name)
+	case now.State == uplink.Online && now.Reclaiming != was.Reclaiming:
+		c.welcome(public)
 	case now.State == uplink.Waiting && now.Err.Error() != c.Trouble:
 		c.Trouble = now.Err.Error()
 		c.note(public, Problem, "No connection to %s: %v. Trying again.", now.Address, now.Err)
@@ -175,6 +177,8 @@ func (c *Chat) change(now uplink.Status) {
 
 func (c *Chat) welcome(public *Conversation) {
 	switch s := c.Status; {
+	case s.Reclaiming:
+		c.tell("Connected to %s. Your messages wait until you have your name back.", s.Address)
 	case s.Err != nil:
 		c.warn("Connected to %s without a name: %s. Choose one with /login NAME.", s.Address, reason(s.Err))
 	case s.Name == "":

@@ -187,7 +187,7 @@ func (d *display) handle(event uplink.Event) {
 			d.err = e.Fatal()
 			return
 		}
-		if d.opts.Script && e.State == uplink.Waiting && d.Busy() && time.Since(d.entered) > d.opts.Uplink.Timeout {
+		if d.opts.Script && e.Err != nil && d.Busy() && time.Since(d.entered) > d.opts.Uplink.Timeout {
 			d.err = fmt.Errorf("%w: %w; --timeout sets how long a line waits for a reconnect", ErrUnsent, e.Err)
 			return
 		}

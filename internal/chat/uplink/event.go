@@ -41,7 +41,12 @@ type Status struct {
 	Commands  []string // the answer to help
 	RoundTrip time.Duration
 
-	known bool // an earlier status of this server was Online
+	// Reclaiming means that our previous connection may still have the name. Messages wait for it,
+	// for about 30 s. It is valid while Online.
+	Reclaiming bool
+
+	known bool   // an earlier status of this server was Online
+	had   string // our latest name on this server, unless we have given it up
 }
 
 // Fatal returns the error with which a program without a user should end, or nil. The first

@@ -29,6 +29,7 @@ const (
 	refill       = 10 * time.Second       // after it, an address has its whole budget again (P-76)
 	maxPace      = time.Second            // every spam filter allows this pace
 	maxExtra     = 2 * time.Minute        // enough for a block of 1 MiB at 9 KiB/s
+	ghostLife    = 30 * time.Second       // a server drops a broken connection within it (P-71)
 	lastRead     = 100 * time.Millisecond // between a timeout and the close
 	maxUnread    = 100_000                // messages that wait for the reader of events
 )

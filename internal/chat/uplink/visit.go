@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"parley/client"
@@ -20,6 +21,7 @@ type visit struct {
 	pollAt     time.Time
 	listAt     time.Time // earlier polls leave out the users
 	sendAt     time.Time // no message leaves earlier
+	giveUpAt   time.Time // the end of Status.Reclaiming
 	pace       time.Duration
 	overBudget *Request // has waited once for the budget of our address
 	dropped    uint64
@@ -63,13 +65,14 @@ func (u *Uplink) visit(ctx context.Context) error {
 
 // greet restores the state of the previous connection.
 func (v *visit) greet(ctx context.Context) error {
-	v.status.Name = ""
+	v.status.Name, v.status.Reclaiming = "", false
 	if err := v.ask(ctx, proto.Command{Verb: proto.Help}).Err; fatal(err) != nil || isTemporary(err) {
 		return err
 	}
+	from := v.last
 	gap, err := v.catchUp(ctx)
-	if errors.Is(err, context.DeadlineExceeded) { // on a slow link, the same time would never be enough
-		v.extra = min(2*v.extra+v.opts.Timeout, maxExtra)
+	if errors.Is(err, context.DeadlineExceeded) {
+		v.easeCatchUp(v.last != from)
 	}
 	if fatal(err) != nil {
 		return err
@@ -83,6 +86,7 @@ func (v *visit) greet(ctx context.Context) error {
 		if v.status.Err = v.login(ctx); fatal(v.status.Err) != nil {
 			return v.status.Err
 		}
+		v.status.Reclaiming, v.giveUpAt = v.name == v.status.had && isTemporary(v.status.Err), time.Now().Add(ghostLife)
 	}
 	if v.status.Sync {
 		v.status.Sync = false
@@ -93,13 +97,28 @@ func (v *visit) greet(ctx context.Context) error {
 	if err := v.poll(ctx); err != nil {
 		return err
 	}
-	if v.status.Err != nil {
-		v.failQueue(v.status.Err) // nothing leaves under another name than its author expects
+	if v.status.Err != nil && !v.status.Reclaiming {
+		v.giveUpName()
 	}
 	v.status.State = Online
 	v.emit(v.status)
 	v.status.known = true
 	return nil
+}
+
+// giveUpName fails the queue, so that nothing leaves under another name than its author expects.
+func (v *visit) giveUpName() {
+	v.status.Reclaiming, v.status.had = false, ""
+	v.failQueue(v.status.Err)
+}
+
+// easeCatchUp follows a timeout. On a slow link, the same time would never be enough. If even the
+// longest time has brought nothing, the next connection skips the missed messages.
+func (v *visit) easeCatchUp(advanced bool) {
+	if v.extra == maxExtra && !advanced {
+		v.last, v.placed = 0, false
+	}
+	v.extra = min(2*v.extra+v.opts.Timeout, maxExtra)
 }
 
 // catchUp delivers the public messages since the previous connection. A server gets
@@ -110,7 +129,11 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 	}
 	first := v.last == 0 && (!v.status.known || !v.placed)
 	if first {
-		newest := v.ask(ctx, proto.Command{Verb: proto.History, Page: proto.Page{N: max(v.opts.Backlog, 1)}})
+		page := proto.Page{N: 1}
+		if !v.status.known && v.extra < maxExtra {
+			page.N = max(v.opts.Backlog, 1)
+		}
+		newest := v.ask(ctx, proto.Command{Verb: proto.History, Page: page})
 		if newest.Err != nil {
 			return true, newest.Err
 		}
@@ -142,15 +165,13 @@ func (v *visit) step(ctx context.Context) error {
 			return err
 		}
 		v.emit(v.status)
-	case r == nil:
+	case r == nil, r.isMessage() && v.status.Reclaiming:
 	case r.isMessage() && time.Now().Before(v.sendAt):
 		defer time.AfterFunc(time.Until(v.sendAt), wake).Stop()
 	default:
 		return v.serve(ctx, r)
 	}
-	for m := range v.conn.Messages(idle) {
-		v.deliver(m)
-	}
+	v.listen(idle)
 	return v.conn.Err()
 }
 
@@ -168,6 +189,9 @@ func (v *visit) poll(ctx context.Context) error {
 	}
 	if err == nil && isTemporary(v.status.Err) && !slices.Contains(v.status.Users, v.name) {
 		err = v.login(ctx)
+	}
+	if fatal(err) == nil && v.status.Reclaiming && !began.Before(v.giveUpAt) {
+		v.giveUpName()
 	}
 	return fatal(err)
 }
@@ -229,16 +253,17 @@ func (v *visit) postpones(r *Request, err error) bool {
 func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 	ctx, cancel := v.conn.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
+	stop := v.relay(ctx)
+	var receipt client.Receipt
 	switch name, text := string(cmd.Name), string(cmd.Text); cmd.Verb {
 	case proto.Login:
 		if a.Err = v.conn.Login(ctx, name); a.Err == nil {
 			v.name, v.status.Name, v.status.Err = name, name, nil
+			v.status.had, v.status.Reclaiming = name, false
 			v.pollAt, v.listAt = time.Now(), time.Now() // the list of users has changed
 		}
 	case proto.Msg:
-		receipt, err := v.conn.SayStamped(ctx, text)
-		a.Err = err
-		v.sent(text, receipt.Stamp)
+		receipt, a.Err = v.conn.SayStamped(ctx, text)
 	case proto.Privmsg:
 		a.Err = v.conn.Whisper(ctx, name, text)
 	case proto.Users:
@@ -258,7 +283,6 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 	case proto.Inbox:
 		a.Messages, a.Err = v.conn.Inbox(ctx)
 		v.inbox = v.inbox && (v.status.Sync || a.Err != nil)
-		v.pass(a.Messages...)
 	case proto.History:
 		page, err := v.conn.History(ctx, cmd.Page)
 		a.Messages, a.Err = page.Messages, err
@@ -267,7 +291,33 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 	default:
 		a.Err = &client.InputError{Command: cmd.Verb, Reason: "an uplink does not take this command"}
 	}
+	stop()
+	v.sent(string(cmd.Text), receipt.Stamp)
+	if cmd.Verb == proto.Inbox {
+		v.pass(a.Messages...)
+	}
 	return a
+}
+
+// relay delivers messages until stop returns, because on a slow link an answer can take minutes.
+// Meanwhile it owns last, own and dropped. During the greeting, the messages belong to the catch-up.
+func (v *visit) relay(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var relayed sync.WaitGroup
+	if v.status.State == Online {
+		relayed.Go(func() { v.listen(ctx) })
+	}
+	return func() {
+		cancel()
+		relayed.Wait()
+	}
+}
+
+// listen delivers messages until ctx or the connection ends.
+func (v *visit) listen(ctx context.Context) {
+	for m := range v.conn.Messages(ctx) {
+		v.deliver(m)
+	}
 }
 
 func (v *visit) deliver(m client.Message) {

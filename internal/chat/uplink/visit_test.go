@@ -1,0 +1,78 @@
+package uplink_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"parley/client"
+	"parley/internal/chat/uplink"
+)
+
+const (
+	stillTaken = "|> users|users ann Anonymous2"
+	taken      = "> help|supported login|> login ann|loginerr username already in use" + stillTaken
+)
+
+// The client gives up a broken connection before the server does.
+//
+// Rules: P-71
+func TestMessagesWaitForTheOldName(t *testing.T) {
+	second := taken + strings.Repeat(stillTaken, 5) + "|> users|users Anonymous2|> login ann|loginok|> users|users ann" +
+		"|> msg offline|msgok 0|> msg online|msgok 0"
+	run(t, []string{greeting + "|close", "> help|close", second}, func(t *testing.T, u *uplink.Uplink) {
+		reach(t, u, uplink.Waiting)
+		say(u, false, "offline")
+		reach(t, u, uplink.Online)
+		say(u, false, "online")
+		for range 2 {
+			if err := next[uplink.Answer](t, u).Err; err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+func TestOldNameIsGivenUp(t *testing.T) {
+	second := taken + strings.Repeat(stillTaken, 6) + "|> msg b|msgok 0|close"
+	run(t, []string{greeting + "|close", second, taken + "|> msg c|msgok 0"}, func(t *testing.T, u *uplink.Uplink) {
+		reach(t, u, uplink.Waiting)
+		say(u, false, "a")
+		if err := next[uplink.Answer](t, u).Err; !errors.Is(err, client.ErrNameTaken) {
+			t.Errorf("got %v", err)
+		}
+		for _, text := range []string{"b", "c"} {
+			reach(t, u, uplink.Online)
+			say(u, false, text)
+			if err := next[uplink.Answer](t, u).Err; err != nil {
+				t.Errorf("%s: %v", text, err)
+			}
+		}
+	})
+}
+
+func TestMessagesDoNotWaitForAnAnswer(t *testing.T) {
+	flood := strings.Repeat("|msg eve "+strings.Repeat("x", 16000), 10)
+	run(t, []string{greeting + "|crawl|> msg a|privmsg bob psst" + flood + "|msgok 1"}, func(t *testing.T, u *uplink.Uplink) {
+		began := time.Now()
+		say(u, false, "a")
+		if next[client.Message](t, u); time.Since(began) > time.Second {
+			t.Errorf("it came after %v", time.Since(began))
+		}
+		next[uplink.Answer](t, u)
+	})
+}
+
+func TestHopelessCatchUpIsGivenUp(t *testing.T) {
+	const (
+		help    = "> help|supported stamp history|"
+		newest  = help + "> history 1|history 0|> stamp|modeok|> history since 0|history 0|> login ann|loginok|> users|users ann"
+		tooSlow = help + "> stamp|modeok|> history since 0"
+	)
+	run(t, slices.Concat([]string{newest}, slices.Repeat([]string{tooSlow}, 5), []string{newest}), func(t *testing.T, u *uplink.Uplink) {
+		next[uplink.Gap](t, u)
+		reach(t, u, uplink.Online)
+	})
+}
