@@ -135,6 +135,12 @@ func (r *Result) Hint() string {
 	return r.Check.Hint
 }
 
+// StartedLate reports whether a client may have failed only because it has missed [StartTime].
+func (r *Result) StartedLate() bool {
+	absent := r.Kind == NotConnected || r.Kind == Timeout && r.Check.Target == Client // only it has a menu
+	return r.Check.TestClient != nil && (r.Message == LateStart || absent && r.Check.Step == 1 && r.Took >= StartTime)
+}
+
 // hasSent reports whether the check has sent anything that could have caused the result.
 func (r *Result) hasSent() bool {
 	return slices.ContainsFunc(r.Events, func(e record.Event) bool { return e.Kind == record.Sent || e.Kind == record.EndSent })

@@ -74,6 +74,7 @@ type Grade struct {
 
 	results []checkResult
 	died    string // why a server could not be started again
+	tardy   bool   // a client may have failed only because it did not start in time
 }
 
 // reason returns an error of the checker without the part behind the semicolon. That tells
@@ -134,7 +135,7 @@ func (g *Grade) blocker() string {
 		case r.Kind == conform.Timeout && r.Cause == "":
 			return "the program does not answer; check: " + cmp.Or(r.Title, r.ID)
 		default:
-			return cmp.Or(r.Cause, r.Message) + "; check: " + cmp.Or(r.Title, r.ID)
+			return cmp.Or(r.Cause, r.Message, "a failure has blocked most checks") + "; check: " + cmp.Or(r.Title, r.ID)
 		}
 	}
 	return ""
@@ -226,6 +227,7 @@ type (
 		Verdict string        `json:"verdict"`
 		Broken  string        `json:"broken"`
 		Died    string        `json:"died"`
+		Late    bool          `json:"started_late"`
 		Results []checkResult `json:"results"`
 
 		Overlooked []string `json:"overlooked"`
@@ -241,7 +243,6 @@ type (
 		Message string         `json:"message"`
 		Cause   string         `json:"cause"`
 		Remarks []string       `json:"remarks"`
-		Took    float64        `json:"took_ms"`
 
 		overlooked bool // the failure has not blocked other checks
 	}
@@ -257,7 +258,7 @@ func (g *Grade) read(part *Part, file string) {
 	for i := range rep.Results {
 		rep.Results[i].overlooked = slices.Contains(rep.Overlooked, rep.Results[i].ID)
 	}
-	g.results, g.died = rep.Results, reason(rep.Died)
+	g.results, g.died, g.tardy = rep.Results, reason(rep.Died), rep.Late
 	switch {
 	case err != nil:
 		g.Problem = "there is no report: " + err.Error()

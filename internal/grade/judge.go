@@ -105,10 +105,10 @@ func (j *Job) do(ctx context.Context, check Checker) (o Outcome) {
 		}
 	}
 	o = j.check(ctx, box, check)
-	if o.Problem == "" && j.startsLate() {
+	if o.Problem == "" && j.graded().tardy {
 		j.rehearse(ctx, box)
 		o = j.check(ctx, box, check)
-		o.Late = j.startsLate()
+		o.Late = j.graded().tardy
 	}
 	if isServer(j.Part) {
 		o.Late = strings.HasPrefix(o.Problem, conform.LateListen)
@@ -130,15 +130,6 @@ func (j *Job) graded() *Grade {
 	g := new(Grade)
 	g.read(new(Part), filepath.Join(j.Work, reportFile))
 	return g
-}
-
-// startsLate reports whether a client may have failed only because it did not start in time.
-func (j *Job) startsLate() bool {
-	g := j.graded()
-	return !isServer(j.Part) && slices.ContainsFunc(g.results, func(r checkResult) bool {
-		absent := r.Kind == conform.NotConnected || r.Kind == conform.Timeout && j.Part == conform.Client // only it has a menu
-		return r.Message == conform.LateStart || absent && r.Step == 1 && r.Took >= float64(conform.StartTime.Milliseconds())
-	})
 }
 
 // rehearsalTime is how long a client's command may take to compile it.

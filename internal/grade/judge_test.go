@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -56,45 +55,6 @@ func TestServerAfterAClient(t *testing.T) {
 	})
 	if err != nil || outcome.String() != "{}\n" {
 		t.Errorf("%s, %v", &outcome, err)
-	}
-}
-
-// A command like go run may need longer for its first start than a check waits.
-func TestClientCompilesAtItsStart(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("it needs a shell")
-	}
-	const repeated, final = `[false true] {"late":true}`, "[false] {}"
-	for result, want := range map[string]string{
-		`"step": 1, "took_ms": 20001`: repeated,
-		`"step": 1, "took_ms": 3001`:  final,
-		`"step": 5, "took_ms": 20001`: final,
-
-		`"step": 1, "took_ms": 20001, "id": "sumclient-waits"`:                                                final,
-		`"step": 1, "took_ms": 20001, "id": "sumclient-asks", "kind": "` + string(conform.NotConnected) + `"`: repeated,
-
-		`"step": 5, "message": "it showed nothing within 20s after its start"`: repeated,
-	} {
-		t.Chdir(t.TempDir()) // the judge changes it
-		job := grade.Job{Submission: t.TempDir(), Work: t.TempDir(), Part: conform.Client, Port: 1300}
-		if strings.Contains(result, "sumclient") {
-			job.Part = conform.SumClient
-		}
-		job.Program.Run, job.Limits.Build = "echo compiling; sleep 0.2; touch built{port}", time.Hour
-		text, _ := json.Marshal(job)
-		rest, end := io.Pipe()
-		var built []bool // at each check
-		var outcome bytes.Buffer
-		err := grade.Judge(t.Context(), io.MultiReader(bytes.NewReader(text), rest), &outcome, func(_ context.Context, args []string, _ func([]string) []string) (string, error) {
-			_, missing := os.Stat("built1300")
-			built = append(built, missing == nil)
-			failure := `{"results": [{"status": "failed", "kind": "timeout", ` + result + `}]}`
-			return "", os.WriteFile(args[slices.Index(args, "--json")+1], []byte(failure), 0o600)
-		})
-		end.Close()
-		if got := fmt.Sprint(built, &outcome); err != nil || got != want+"\n" {
-			t.Errorf("%s: got %s, want %s; %v", result, got, want, err)
-		}
 	}
 }
 

@@ -28,6 +28,7 @@ type (
 		Broken   string          `json:"broken,omitempty"`
 		Died     string          `json:"died,omitempty"`
 		Harmed   string          `json:"harmed,omitempty"`
+		Late     bool            `json:"started_late,omitempty"`
 		Overlook []string        `json:"overlooked"` // ids of checks
 		TookMS   float64         `json:"took_ms"`
 		Counts   jsonCounts      `json:"counts"`
@@ -107,6 +108,7 @@ func (r *Report) WriteJSON(w io.Writer) error {
 	}
 	for i := range r.entries {
 		object.Results = append(object.Results, r.entries[i].json(r.detail))
+		object.Late = object.Late || r.entries[i].StartedLate()
 	}
 	return WriteObject(w, object)
 }
