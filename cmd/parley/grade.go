@@ -162,6 +162,11 @@ func (f *gradeFlags) prepare(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	for _, folder := range o.Read { // or the sandbox would seem broken
+		if _, err := os.Stat(folder); err != nil {
+			return fmt.Errorf("--read: %w", err)
+		}
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return err

@@ -136,3 +136,9 @@ func TestJudgeHasItsOwnGroup(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+// A typo must not lead to the advice to do without the sandbox.
+func TestMissingFolderToRead(t *testing.T) {
+	t.Parallel()
+	runs(t.Context(), t, "", exitNoVerdict, "--read: ", "grade", t.TempDir(), "--results", t.TempDir(), "--read", "/no/such/folder")
+}
