@@ -131,8 +131,11 @@ func TestPagesOfACourse(t *testing.T) {
 	c := course.Default()
 	c.Title, c.Text, c.Host = "Networks", "Ask in room 12.", "chat.example"
 	c.Client = course.Part{Step: 6, Port: 4711, Due: "Friday", Text: "Work in **pairs**.", Points: map[string]int{"2": 0, "3": 10}}
+	c.Server.Points = map[string]int{course.Extra: 10}
 	dir := folder(t, c, course.Languages()[1])
 	for page, want := range map[string][]string{
+		"assignment/server.md": {"(10 points for all extras together)", "!(10 points)"},
+
 		"protocol.md": {"port **4711**"},
 		"README.md":   {"# Networks", "Ask in room 12.", "(assignment/client.md), due Friday"},
 		"assignment/client.md": {

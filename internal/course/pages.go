@@ -99,6 +99,9 @@ func (p page) steps(text string) string {
 		points := ""
 		if n, chosen := p.Setting().Points[StepName(step)]; chosen {
 			points = fmt.Sprintf(" (%d points)", n)
+			if step == conform.ExtraStep {
+				points = fmt.Sprintf(" (%d points for all extras together)", n)
+			}
 		}
 		return fmt.Sprintf("%s\n\n**Check%s:** `%s`\n\n", strings.TrimSpace(section), points, check)
 	})
