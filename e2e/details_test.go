@@ -105,9 +105,10 @@ func TestFocusStays(t *testing.T) {
 	press(`document.querySelector("#hide-wire")`)
 	s.stop()
 	press(`document.querySelector("#retry")`)
+	tb.wait(`document.querySelector("#status").contains(document.activeElement)`) // in the draft, one more Enter would send it
 	tb.wait(`(document.querySelector("#retry").focus(), document.activeElement.id === "retry")`)
 	tb.wait(`dispatchEvent(new Event("online")) && document.activeElement.id !== "retry"`)
-	focused("a try that the page began itself")
+	tb.wait(`document.activeElement.id === "status"`)
 }
 
 // TestCopying copies the log. The copy has names and texts, but no buttons or hidden parts.

@@ -91,18 +91,15 @@ byId("hide-wire").addEventListener("click", () => {
 });
 byId("theme").addEventListener("click", toggle);
 // After a click, the user may type on. On the button, their first space would undo the click.
-for (const id of ["notify", "theme", "show-wire", "hide-wire"]) {
+for (const id of ["notify", "theme", "show-wire", "hide-wire", "retry"]) {
   byId(id).addEventListener("click", (event) => event.detail > 0 && focusText());
 }
-byId("retry").addEventListener("click", () => {
-  session.connect();
-  focusText();
-});
+byId("retry").addEventListener("click", () => session.connect());
 
-/** The page's own next try hides the button too, which must not take the focus along. */
+/** A try hides the button. Its focus must not go to the draft, which a late Enter would send. */
 function drawRetry() {
   const hidden = session.link.state !== "waiting";
-  if (hidden && document.activeElement === byId("retry")) focusText();
+  if (hidden && document.activeElement === byId("retry")) byId("status").focus();
   byId("retry").hidden = hidden;
 }
 
