@@ -190,7 +190,8 @@ func TestGradescope(t *testing.T) {
 	}
 }
 
-// A program without the optional parts gets no points that the teacher gives for them.
+// A program without the optional parts gets no points that the teacher gives for them. The
+// assignment does not suggest an asynchronous client.
 func TestExtraPoints(t *testing.T) {
 	opts, _ := options(t)
 	opts.Course.Client.Step, opts.Course.Client.Points = 0, map[string]int{course.Extra: 10}
@@ -198,12 +199,12 @@ func TestExtraPoints(t *testing.T) {
 	submit(t, opts.Folder+"/bob", "project.toml", runs, "report.json",
 		strings.ReplaceAll(report(conform.Passed, ""), `"Step":22,"Points":0,"Status":"passed"`, `"Step":22,"Excused":true,"Status":"skipped"`))
 	submit(t, opts.Folder+"/carol", "project.toml", runs, "report.json",
-		strings.Replace(report(conform.Passed, ""), `"Step":22,"Points":0,"Status":"passed"`, `"Step":22,"Excused":true,"Status":"skipped"`, 1))
+		regexp.MustCompile(`(client-async[^}]*)"passed"`).ReplaceAllString(report(conform.Passed, ""), `$1"skipped","Excused":true`))
 	class, err := grade.Run(t.Context(), opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []int{10, 0, 7} {
+	for i, want := range []int{10, 0, 10} {
 		if steps := class.Students[i].Grades[0].Steps; steps[len(steps)-1] != want {
 			t.Errorf("%s got %v, want %d for the optional parts", class.Students[i].Name, steps, want)
 		}

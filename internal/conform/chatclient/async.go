@@ -10,17 +10,17 @@ import (
 func asynchronous() []*conform.Check {
 	return []*conform.Check{
 		{
-			ID: "client-async-typing", Rule: proto.P40, Step: stepExtra, Needs: needLogin, TestClient: asyncTyping,
+			ID: "client-async-typing", Rule: proto.P40, Step: stepExtra, Unrewarded: true, Needs: needLogin, TestClient: asyncTyping,
 			Title: "An asynchronous client shows messages while its user types",
 			Hint:  "The thread that reads from the server waits for the menu, or shares a lock with it.",
 		},
 		{
-			ID: "client-async-answer", Rule: proto.P43, Also: []proto.Rule{proto.P40}, Step: stepExtra, Needs: needRefused, TestClient: asyncAnswer,
+			ID: "client-async-answer", Rule: proto.P43, Also: []proto.Rule{proto.P40}, Step: stepExtra, Unrewarded: true, Needs: needRefused, TestClient: asyncAnswer,
 			Title: "An asynchronous client does not take a message for the answer to a command",
 			Hint:  "The client takes the next line for the answer. Lines that begin with “msg” or “privmsg” are messages.",
 		},
 		{
-			ID: "client-async-waiting", Rule: proto.P82, Also: []proto.Rule{proto.P40}, Step: stepExtra, Needs: needRefused, TestClient: asyncWaiting,
+			ID: "client-async-waiting", Rule: proto.P82, Also: []proto.Rule{proto.P40}, Step: stepExtra, Unrewarded: true, Needs: needRefused, TestClient: asyncWaiting,
 			Title: "An asynchronous client shows messages while it waits for an answer",
 			Hint:  "While the client waits for an answer, it drops all other lines.",
 		},
