@@ -75,7 +75,7 @@ func TestFailureElsewhereIsTold(t *testing.T) {
 
 func TestWaitForTheNameIsTold(t *testing.T) {
 	c := New(Options{})
-	for i, want := range []string{"Your messages wait", "without a name"} {
+	for i, want := range []string{"your name back", "without a name"} {
 		c.Handle(uplink.Status{State: uplink.Online, Err: client.ErrNameTaken, Reclaiming: i == 0})
 		if _, end := c.Current.Span(); !strings.Contains(c.Current.At(end-1).Text, want) {
 			t.Errorf("got %q, want %q", c.Current.At(end-1), want)

@@ -178,7 +178,7 @@ func (c *Chat) change(now uplink.Status) {
 func (c *Chat) welcome(public *Conversation) {
 	switch s := c.Status; {
 	case s.Reclaiming:
-		c.tell("Connected to %s. Your messages wait until you have your name back.", s.Address)
+		c.tell("Connected to %s. No message leaves while you wait to get your name back.", s.Address)
 	case s.Err != nil:
 		c.warn("Connected to %s without a name: %s. Choose one with /login NAME.", s.Address, reason(s.Err))
 	case s.Name == "":

@@ -46,6 +46,7 @@ type Status struct {
 	Reclaiming bool
 
 	known bool   // an earlier status of this server was Online
+	gap   bool   // a catch-up has found a [Gap], but has ended before it could report that
 	had   string // our latest name on this server, unless we have given it up
 }
 

@@ -29,7 +29,7 @@ const (
 	refill       = 10 * time.Second       // after it, an address has its whole budget again (P-76)
 	maxPace      = time.Second            // every spam filter allows this pace
 	maxExtra     = 2 * time.Minute        // enough for a block of 1 MiB at 9 KiB/s
-	ghostLife    = 30 * time.Second       // a server drops a broken connection within it (P-71)
+	ghostLife    = 30 * time.Second       // a server drops a broken connection within it (P-11)
 	lastRead     = 100 * time.Millisecond // between a timeout and the close
 	maxUnread    = 100_000                // messages that wait for the reader of events
 )
@@ -210,13 +210,15 @@ func (u *Uplink) requeue(r *Request) {
 	u.queue = slices.Insert(u.queue, 0, r)
 }
 
-// failQueue answers all queued requests with err.
-func (u *Uplink) failQueue(err error) {
+// failMessages answers all queued messages with err. Other requests stay.
+func (u *Uplink) failMessages(err error) {
 	u.mu.Lock()
 	queue := u.queue
-	u.queue = nil
+	u.queue = slices.DeleteFunc(slices.Clone(queue), (*Request).isMessage)
 	u.mu.Unlock()
 	for _, r := range queue {
-		u.emit(Answer{Request: r, Err: err})
+		if r.isMessage() {
+			u.emit(Answer{Request: r, Err: err})
+		}
 	}
 }

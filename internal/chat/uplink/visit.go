@@ -71,6 +71,7 @@ func (v *visit) greet(ctx context.Context) error {
 	}
 	from := v.last
 	gap, err := v.catchUp(ctx)
+	v.status.gap = v.status.gap || gap
 	if errors.Is(err, context.DeadlineExceeded) {
 		v.easeCatchUp(v.last != from)
 	}
@@ -78,10 +79,10 @@ func (v *visit) greet(ctx context.Context) error {
 		return err
 	}
 	v.extra = 0
-	if v.status.known && (gap || err != nil || v.inbox) {
+	if v.status.known && (v.status.gap || err != nil || v.inbox) {
 		v.emit(Gap{})
 	}
-	v.inbox = false
+	v.status.gap, v.inbox = false, false
 	if v.name != "" {
 		if v.status.Err = v.login(ctx); fatal(v.status.Err) != nil {
 			return v.status.Err
@@ -106,10 +107,10 @@ func (v *visit) greet(ctx context.Context) error {
 	return nil
 }
 
-// giveUpName fails the queue, so that nothing leaves under another name than its author expects.
+// giveUpName fails the messages, so that none leaves under another name than its author expects.
 func (v *visit) giveUpName() {
 	v.status.Reclaiming, v.status.had = false, ""
-	v.failQueue(v.status.Err)
+	v.failMessages(v.status.Err)
 }
 
 // easeCatchUp follows a timeout. On a slow link, the same time would never be enough. If even the

@@ -9,6 +9,7 @@ import (
 
 	"parley/client"
 	"parley/internal/chat/uplink"
+	"parley/proto"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 
 // The client gives up a broken connection before the server does.
 //
-// Rules: P-71
+// Rules: P-11
 func TestMessagesWaitForTheOldName(t *testing.T) {
 	second := taken + strings.Repeat(stillTaken, 5) + "|> users|users Anonymous2|> login ann|loginok|> users|users ann" +
 		"|> msg offline|msgok 0|> msg online|msgok 0"
@@ -74,5 +75,30 @@ func TestHopelessCatchUpIsGivenUp(t *testing.T) {
 	run(t, slices.Concat([]string{newest}, slices.Repeat([]string{tooSlow}, 5), []string{newest}), func(t *testing.T, u *uplink.Uplink) {
 		next[uplink.Gap](t, u)
 		reach(t, u, uplink.Online)
+	})
+}
+
+// The catch-up that finds a gap may break. The next one continues behind the gap.
+//
+// Rules: X-7
+func TestGapSurvivesABrokenCatchUp(t *testing.T) {
+	const help, since = "> help|supported stamp history|", "> stamp|modeok|> history since "
+	const login = "|history 0|> login ann|loginok|> users|users ann"
+	run(t, []string{
+		help + "> history 1|history 0|" + since + "0" + login,
+		help + since + "0|history 1 gap|@5 2026-11-22T16:49:00.123Z msg bob a|> history since 5|close",
+		help + since + "5" + login,
+	}, func(t *testing.T, u *uplink.Uplink) {
+		next[uplink.Gap](t, u)
+	})
+}
+
+func TestLoginBehindAFailedMessageIsTried(t *testing.T) {
+	run(t, []string{"close", taken + "|> login zed|loginok"}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, false, "a")
+		u.Send(&uplink.Request{Command: proto.Command{Verb: proto.Login, Name: []byte("zed")}})
+		if a, login := next[uplink.Answer](t, u), next[uplink.Answer](t, u); a.Err == nil || login.Err != nil {
+			t.Errorf("got %v and %v", a.Err, login.Err)
+		}
 	})
 }
