@@ -223,7 +223,7 @@ func (f *file) rewriteIndex(ctx context.Context) error {
 	if err := f.setIndex(ctx, "usermerge", 2); err != nil {
 		return err
 	}
-	if err := errors.Join(f.mergeAll(ctx), f.setIndex(context.WithoutCancel(ctx), "usermerge", 4)); err != nil {
+	if err := errors.Join(f.mergeAll(ctx), f.endMergeAll(context.WithoutCancel(ctx))); err != nil {
 		return err
 	}
 	return f.awaitEmptyLog(ctx)
@@ -260,4 +260,12 @@ func beginMergeAll(ctx context.Context, tx *sql.Tx) error {
 		}
 	}
 	return nil
+}
+
+// endMergeAll prepares the index for ordinary merges again.
+func (f *file) endMergeAll(ctx context.Context) error {
+	if err := f.setIndex(ctx, "usermerge", 4); err != nil {
+		return err
+	}
+	return f.gently(ctx, trimLevels)
 }

@@ -322,3 +322,28 @@ func TestEraseDropsWordsFromEachShapeOfIndex(t *testing.T) {
 		do("INSERT INTO word (word, rank) VALUES ('integrity-check', 1)")
 	}
 }
+
+// After an erase, ordinary merges must still drop the words of expired messages.
+func TestIndexStaysSmallAfterAnErase(t *testing.T) {
+	const turnOver = `DELETE FROM message;
+		WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i < 20)
+		INSERT INTO message (at, sender, text) SELECT 0, 'ann', hex(randomblob(200)) FROM n;
+		INSERT INTO word (word, rank) VALUES ('merge', 10000);`
+	file := stored(t, "hello")
+	synctest.Test(t, func(t *testing.T) {
+		for range 3 {
+			edit(t, file, turnOver)
+			_, err := history.Erase(t.Context(), file, "bob")
+			must(t, err)
+		}
+	})
+	edit(t, file, "PRAGMA synchronous = OFF;"+strings.Repeat(turnOver, 100))
+	edit(t, file, "INSERT INTO word (word, rank) VALUES ('integrity-check', 1)")
+	db, err := sql.Open("sqlite", file)
+	must(t, err)
+	defer db.Close()
+	var pages int
+	if must(t, db.QueryRow("SELECT count(*) FROM word_data").Scan(&pages)); pages > 100 {
+		t.Errorf("the index of 8 KB of text has %d pages", pages)
+	}
+}
