@@ -373,6 +373,8 @@ export class Chat {
     m.time = time ?? m.time;
     m.state = "sent";
     if (id > 0) this.#takeGap(m);
+    const next = id > 0 && c.messages.find((n) => n.gap && n.id === id + 1); // from the same frame as the answer
+    if (next) [m.gap, next.gap] = [true, false];
     c.insert(m);
     this.onchange();
   }

@@ -53,6 +53,8 @@ export class Session {
   /** The time from which a poll loads the people again. */
   #listAt = 0;
   #polling = false;
+  /** Until a refused request for the newest messages is repeated: the ID after which they are new. */
+  #missedAfter = Infinity;
   #loading = false;
   #pausing = false;
   #failedLogins = 0;
@@ -161,6 +163,7 @@ export class Session {
    */
   async #loadNewest(last, missedMany = false) {
     const { line, block } = await this.#wire.request(`history ${pageSize}`);
+    this.#missedAfter = line.kind === "block" ? Infinity : last || this.lastRead;
     if (line.kind === "block" && block.length === 0) {
       this.#chat.forgetIDs();
       this.lastRead = 0; // all messages that the server will have are new
@@ -313,12 +316,19 @@ export class Session {
     try {
       const { line, block } = await this.#wire.request(oldest ? `history before ${oldest} ${pageSize}` : `history ${pageSize}`);
       if (line.kind !== "block") this.#pauseLoading();
-      else if (c.oldest === oldest) this.#chat.addOlder(block); // after a truncation, messages would be missing
+      else if (c.oldest === oldest) this.#addOlder(block); // after a truncation, messages would be missing
     } catch (error) {
       ignoreDisconnect(error);
     } finally {
       this.#loading = false;
     }
+  }
+
+  /** @param {Line[]} block */
+  #addOlder(block) {
+    if (block.some(({ id }) => id > this.#missedAfter)) this.#chat.addHistory(block, this.#missedAfter);
+    else this.#chat.addOlder(block);
+    this.#missedAfter = Infinity;
   }
 
   /** The log asks for older messages in each frame. That would use up the requests of our whole address (P-76). */

@@ -216,6 +216,14 @@ test("our own message can have the gap", async () => {
   assert.deepEqual(gaps(), [false, true]);
 });
 
+test("our own message has the gap, even if the next one comes in the same frame", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  await greetAgain(["cmderr too many requests"]);
+  session.send(chat.room, "mine");
+  await socket.receive(`msgok 1 20 2026-11-22T16:49:00.020Z\n${line(21, "bob", "b")}`);
+  assert.deepEqual(gaps(), [false, true, false]);
+});
+
 test("after a restart, another person may have our old name and repeat our words", async () => {
   await greet(["history 0"]);
   session.send(chat.room, "hi");
@@ -345,6 +353,14 @@ test("the first new message may be in older history", async () => {
   await socket.receive("history 3", line(9, "bob", "old"), line(10, "bob", "read"), line(11, "bob", "b"));
   assert.equal(chat.room.firstNew?.text, "b");
   assert.equal(chat.unread, 0);
+});
+
+test("missed messages are new, even if the first request for them is refused (P-76)", async () => {
+  session.lastRead = 10;
+  await greet(["cmderr too many requests"]);
+  session.loadOlder();
+  await socket.receive("history 2", line(10, "bob", "read"), line(11, "bob", "b"));
+  assert.equal(chat.room.firstNew?.text, "b");
 });
 
 test("our own message gets the position that the server gave it", async () => {
