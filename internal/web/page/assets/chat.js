@@ -238,12 +238,17 @@ export class Chat {
   /**
    * Adds history before the oldest message. The first new message may be in it.
    * @param {Line[]} lines
+   * @param {number} after messages with a greater ID count as unread
    */
-  addOlder(lines) {
+  addOlder(lines, after = Infinity) {
     const c = this.room;
     c.complete = lines.length === 0;
     for (const line of lines) {
       const m = this.#add(c, line);
+      if (m && m.id > after) {
+        this.#markNew(c, m, after);
+        c.newAfter = after;
+      }
       if (m && c.firstNew && m.id > c.newAfter && m.at < c.firstNew.at) c.firstNew = m;
     }
     this.onchange();

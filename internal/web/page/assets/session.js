@@ -326,8 +326,8 @@ export class Session {
 
   /** @param {Line[]} block */
   #addOlder(block) {
-    if (block.some(({ id }) => id > this.#missedAfter)) this.#chat.addHistory(block, this.#missedAfter);
-    else this.#chat.addOlder(block);
+    const recent = this.#chat.room.messages.length < pageSize; // else the log may have had these already
+    this.#chat.addOlder(block, recent ? this.#missedAfter : Infinity);
     this.#missedAfter = Infinity;
   }
 

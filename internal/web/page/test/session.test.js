@@ -363,6 +363,17 @@ test("missed messages are new, even if the first request for them is refused (P-
   assert.equal(chat.room.firstNew?.text, "b");
 });
 
+test("after a refusal, missed messages come before live ones, and leave the next gap alone", async () => {
+  session.lastRead = 10;
+  chat.setSeen(false);
+  await greet(["cmderr too many requests", line(12, "bob", "c")]);
+  await greetAgain(["cmderr too many requests"]);
+  session.loadOlder();
+  await socket.receive("history 1", line(11, "bob", "b"));
+  await socket.receive(line(20, "bob", "d"));
+  assert.deepEqual([chat.room.firstNew?.text, chat.unread, gaps()], ["b", 3, [false, false, true]]);
+});
+
 test("our own message gets the position that the server gave it", async () => {
   await greet(["history 0"]);
   session.send(chat.room, "mine");
