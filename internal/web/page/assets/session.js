@@ -19,6 +19,9 @@ const maxBlocks = 5;
 /** Milliseconds until the next request for older messages, if the server has refused one. */
 const refusedPause = 2000;
 
+/** Milliseconds within which the server drops a broken connection, and frees its name (P-11). */
+const ghostLife = 30_000;
+
 /**
  * Returns for how many milliseconds a list of so many people is new enough. Everybody loads it, so the
  * traffic grows with the square of their number.
@@ -58,6 +61,8 @@ export class Session {
   #loading = false;
   #pausing = false;
   #failedLogins = 0;
+  /** The time until which our previous connection may still have our name. Infinity before the next one opens. */
+  #reclaimUntil = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #loginTimer;
   #chat;
@@ -96,6 +101,7 @@ export class Session {
     if (link.state === "waiting") {
       this.#stopLogins();
       this.ready = false;
+      if (this.#chat.me.authorized || this.#isReclaiming) this.#reclaimUntil = Infinity;
       this.#chat.disconnected();
     }
     this.#chat.onchange();
@@ -104,6 +110,7 @@ export class Session {
   /** Sends all first commands at once; the answers come in the same order. */
   async #greet() {
     this.#deferred = [];
+    this.#reclaimUntil = Math.min(this.#reclaimUntil, performance.now() + ghostLife);
     this.#chat.connected();
     const token = this.token && this.#wire.request(`token ${this.token}`);
     const stamp = this.#wire.request("stamp");
@@ -252,6 +259,10 @@ export class Session {
     this.#chat.onchange();
   }
 
+  get #isReclaiming() {
+    return this.wanted !== "" && !this.#chat.me.authorized && performance.now() < this.#reclaimUntil;
+  }
+
   #stopLogins() {
     clearTimeout(this.#loginTimer);
     this.#failedLogins = this.nextLogin = 0;
@@ -266,6 +277,8 @@ export class Session {
     const m = this.#chat.addOwn(c.name, text);
     if (m.text === "") return this.#chat.discard(c, m);
     const leaves = this.link.state === "open";
+    // It would leave under another name than its author expects.
+    if (leaves && this.#isReclaiming) return this.#chat.refuse(c, m, "not sent: you do not have your name back yet");
     try {
       const { line } = await this.#wire.request(c.name ? `privmsg ${c.name} ${m.text}` : `msg ${m.text}`);
       if (line.kind !== "msgok") return this.#refused(c, m, line);

@@ -259,6 +259,31 @@ test("after a reconnect the page logs in with the old name as soon as it is free
   assert.equal(status(session, chat).state, "authorized");
 });
 
+for (const [outcome, wait] of [
+  ["until the name is back", () => socket.receive("loginok", "users alice")],
+  ["for 30 s if somebody else has the name", () => mock.timers.tick(29_000)],
+]) {
+  test(`after a reconnect no message leaves without our name ${outcome}`, async () => {
+    await greet(["history 0"]);
+    session.logIn("alice");
+    await socket.receive("loginok", "users alice");
+    for (const outage of [60_000, 60_000]) {
+      socket.close();
+      mock.timers.setTime(Date.now() + outage);
+      session.wake();
+      socket.open();
+      session.send(chat.room, "too early");
+      await socket.receive("modeok", "loginerr username already in use", "users alice Anonymous9", "supported help", "history 0");
+    }
+    mock.timers.tick(1000);
+    session.send(chat.room, "hi");
+    assert.deepEqual([states(), socket.sent.at(-1)], [["refused", "refused", "refused"], "login alice"]);
+    await wait();
+    session.resend(chat.room, chat.room.messages[2]);
+    assert.equal(socket.sent.at(-1), "msg hi");
+  });
+}
+
 test("a message that is refused for spam can be sent again", async () => {
   await greet(["history 0"]);
   session.send(chat.room, "too much");
