@@ -419,19 +419,26 @@ func (l *Life) Drain(now time.Time, r Reason) {
 func (l *Life) leave() {
 	if !l.leaving {
 		l.leaving = true
-		if !l.stopping { // after a stop, nobody gets newer messages
-			l.out.hearNoMore(true, l.limits.Memory)
-		}
+		l.countMessages()
 		l.left = l.locked || l.handler.Depart()
+	}
+}
+
+// countMessages lets the messages of a peer that leaves count against the memory limit (P-74).
+func (l *Life) countMessages() {
+	if !l.stopping { // after a stop, nobody gets newer messages
+		l.out.hearNoMore(true, l.limits.Memory)
 	}
 }
 
 // Departed reports the end of what [Handler.Depart] began.
 func (l *Life) Departed(now time.Time) {
 	l.left = true
+	l.countMessages() // the room may have delivered more
 	if l.state == Draining {
 		l.drained(now)
 	}
+	l.account()
 }
 
 // drained leaves the state Draining when the output is sent and the membership has

@@ -195,6 +195,23 @@ func TestMemoryLimitOfLists(t *testing.T) {
 	r.endAll()
 }
 
+// A node of a cluster may still deliver messages to a peer that has asked to leave.
+//
+// Rules: P-74
+func TestMemoryOfALateDeparture(t *testing.T) {
+	r := newRoom(t)
+	memory := r.limitMemory(1 << 30)
+	p, talker := r.join(), r.join()
+	r.instead = func(a session.Ask) (session.Reply, bool, bool) { return session.Reply{}, false, a.Kind != session.Publish }
+	p.send("inbox\n")
+	p.EOF(r.now)
+	talker.expect("msg "+strings.Repeat("x", 15_000)+"\n", "msgok 1")
+	before := memory.Held()
+	if p.Departed(r.now); memory.Held()-before < 15_000 {
+		t.Errorf("%d more bytes count", memory.Held()-before)
+	}
+}
+
 // Public messages count for an outbox that gets no newer ones, because other outboxes
 // drop them earlier.
 //

@@ -2,6 +2,7 @@ package session
 
 import (
 	"bytes"
+	"slices"
 
 	"parley/internal/hub"
 	"parley/proto"
@@ -134,23 +135,25 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
-// nobody else uses, so they are copied. Only a peer that leaves can have too many for that.
+// nobody else uses, so they are copied. If they are too many for that, the whole array counts.
 func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	if !o.heard {
 		return // a client can repeat sync thousands of times in one read
 	}
 	o.heard = false
-	for i := range o.queue.all() {
+	copies := !m.overrun() && (!leaves || o.waiting <= backlog) // thousands can come here in one round
+	counted := make(map[*byte]bool)                             // arrays, by their last byte
+	for i := range slices.Backward(o.queue.all()) {             // the newest entry of an array releases it
 		e := &o.queue.all()[i]
 		if !e.public {
 			continue
 		}
-		size := len(e.bytes)
-		switch {
-		case m.overrun(): // thousands can come here in one round, so the whole array counts instead
-			size = max(size, hub.SpoolSize)
-		case !leaves || o.waiting <= backlog:
-			e.bytes = bytes.Clone(e.bytes)
+		size := 0
+		switch array := &e.bytes[:cap(e.bytes)][cap(e.bytes)-1]; {
+		case copies:
+			e.bytes, size = bytes.Clone(e.bytes), len(e.bytes)
+		case !counted[array]:
+			counted[array], size = true, max(len(e.bytes), hub.SpoolSize)
 		}
 		o.held += size - int(e.own)
 		e.own, e.public = int32(size), false

@@ -251,6 +251,27 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 	}
 }
 
+// A peer that leaves with much output gets no copies. Each array that it holds counts once, until
+// its last message is sent.
+//
+// Rules: P-74
+func TestLeaverCountsItsArrays(t *testing.T) {
+	var o outbox
+	var spools [2]hub.Spool
+	const line, each = "msg bob a\n", 5
+	o.push(entry{bytes: make([]byte, backlog)}, nil)
+	for i := range 2 * each {
+		o.deliver(spools[i%2].Store([]byte(line)), 0)
+	}
+	o.hearNoMore(true, nil)
+	for arrays, sent := range []int{0, backlog + (2*each-1)*len(line), len(line)} {
+		o.took(sent, nil)
+		if got, want := o.held-o.queue.size(), (2-arrays)*hub.SpoolSize; got != want {
+			t.Errorf("%d bytes count, want %d", got, want)
+		}
+	}
+}
+
 // A client that repeats sync does not make the server look at its whole outbox each time.
 func TestRepeatedSyncIsLinear(t *testing.T) {
 	var o outbox
