@@ -232,9 +232,7 @@ func (s *Session) Handle(now time.Time, line []byte, err error) bool {
 // (P-17), and lines before the token. ok is false for a command of a member.
 func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool) {
 	switch {
-	case s.handled == 1 && proto.EndsAsHTTP(s.lines.Refused()):
-		// The first line was too long, but it ended like a browser's: a long path must
-		// not circumvent P-17.
+	case s.isLongRequest():
 		s.Drain(now, HTTP)
 	case err != nil:
 		if !s.publish(now) {
@@ -257,5 +255,15 @@ func (s *Session) first(now time.Time, line []byte, err error) (handled, ok bool
 	return true, true
 }
 
+// isLongRequest reports whether the first line was too long, but has ended like a browser's. A long
+// path must not circumvent P-17.
+func (s *Session) isLongRequest() bool { return s.handled == 1 && proto.EndsAsHTTP(s.lines.Refused()) }
+
 // Pause publishes the messages gathered from lines that arrived together.
-func (s *Session) Pause(now time.Time) { s.publish(now) }
+func (s *Session) Pause(now time.Time) {
+	if s.isLongRequest() { // no second line has come
+		s.Drain(now, HTTP)
+		return
+	}
+	s.publish(now)
+}

@@ -281,6 +281,8 @@ func TestLongHTTPRequest(t *testing.T) {
 	evil := "login evil\nmsg hi\n"
 	for name, pieces := range map[string][]string{
 		"long path":        {"POST /" + path + " HTTP/1.1\r\nHost: x\r\n\r\n" + evil},
+		"no second line":   {"POST /" + path + " HTTP/1.1\r\n"},
+		"late end":         {"POST /" + path, " HTTP/1.1\r\n"},
 		"long second line": {"POST /" + path + " HTTP/1.1\r\n", "Host: " + path + "\r\n", evil},
 		"cut in the end":   {"POST /" + path[:proto.MaxLine-15] + " HTTP/1.", "1\r\n", "Host: x\r\n" + evil},
 	} {
