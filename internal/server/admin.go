@@ -87,6 +87,10 @@ func profiles() http.Handler {
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	running := make(chan struct{}, maxProfiles)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength != 0 { // Go would not notice that its sender has left
+			http.Error(w, "a request for a profile must not have a body", http.StatusBadRequest)
+			return
+		}
 		select {
 		case running <- struct{}{}:
 			defer func() { <-running }()

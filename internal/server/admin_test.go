@@ -232,6 +232,19 @@ func TestAdminManyProfiles(t *testing.T) {
 	}
 }
 
+// Behind an unread body, the profile would go on after its client has left.
+func TestAdminProfileWithABody(t *testing.T) {
+	opts := options()
+	opts.Admin = ":0"
+	_, addrs := start(t, opts)
+	for _, header := range []string{"Content-Length: 1", "Transfer-Encoding: chunked"} {
+		conn := sendHTTP(t, addrs["admin"], "GET /debug/pprof/mutex?seconds=1 HTTP/1.1\r\nHost: 10.0.0.5\r\n"+header+"\r\n\r\n")
+		if line, err := bufio.NewReader(conn).ReadString('\n'); !strings.HasPrefix(line, "HTTP/1.1 400") {
+			t.Errorf("%s: the answer is %q, %v", header, line, err)
+		}
+	}
+}
+
 // A request that Go does not read to its end makes room for the next one.
 func TestAdminOversizedRequests(t *testing.T) {
 	for header, want := range map[string]string{"Content-Length: 999999": "200", "X: " + strings.Repeat("x", 9000): "431"} {
