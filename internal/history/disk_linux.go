@@ -66,18 +66,41 @@ func shareRoom(name string, f *os.File) bool {
 		a.Blocks > 0 && a.Blocks == b.Blocks && max(a.Bfree, b.Bfree)-min(a.Bfree, b.Bfree) <= meanwhile
 }
 
-// isMounted reports whether a file is mounted without its folder.
-func isMounted(name string) bool {
-	const mountPoint = 4 // a field, see proc_pid_mountinfo(5)
-	name, _ = realName(name)
+// hasMount reports whether a mount matches. match gets the fields of proc_pid_mountinfo(5).
+func hasMount(match func(fields []string) bool) bool {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
-	escaped := strings.NewReplacer(" ", `\040`, `\`, `\134`).Replace(name)
 	for line := range strings.Lines(string(mounts)) {
-		if fields := strings.Split(line, " "); len(fields) > mountPoint && fields[mountPoint] == escaped {
+		if fields := strings.Split(strings.TrimSuffix(line, "\n"), " "); len(fields) > mountPoint && match(fields) {
 			return true
 		}
 	}
 	return false
+}
+
+// mountPoint is the index of that field, and asInMounts writes a name as the fields have it.
+const mountPoint = 4
+
+var asInMounts = strings.NewReplacer(" ", `\040`, `\`, `\134`).Replace
+
+// isMounted reports whether a file is mounted without its folder.
+func isMounted(name string) bool {
+	name, _ = realName(name)
+	return hasMount(func(fields []string) bool { return fields[mountPoint] == asInMounts(name) })
+}
+
+// isBelowOverlay reports whether a name leads into the upper folder of an overlay, past its mount.
+func isBelowOverlay(name string) bool {
+	const overlay = 0x794c7630
+	target, err := realName(name)
+	if err != nil { // the file is new
+		target, _ = realName(filepath.Dir(name))
+	}
+	return !isOn(name, overlay) && hasMount(func(fields []string) bool {
+		return slices.ContainsFunc(strings.Split(fields[len(fields)-1], ","), func(option string) bool {
+			upper, ok := strings.CutPrefix(option, "upperdir=")
+			return ok && strings.HasPrefix(asInMounts(target)+"/", filepath.Clean(upper)+"/")
+		})
+	})
 }
 
 // mountRisk returns how its mount endangers a file, or "".

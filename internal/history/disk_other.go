@@ -22,5 +22,6 @@ func mountRisk(string) string { return "" }
 // isMounted knows mounts only on Linux.
 func isMounted(string) bool { return false }
 
-func isOnFUSE(string) bool    { return false }
-func isOnNetwork(string) bool { return false }
+func isBelowOverlay(string) bool { return false }
+func isOnFUSE(string) bool       { return false }
+func isOnNetwork(string) bool    { return false }

@@ -275,3 +275,27 @@ func TestExportToAnotherMount(t *testing.T) {
 		must(t, export("twin"))
 	})
 }
+
+// The lock of a server in a container does not reach the folder in which the host sees its files.
+func TestBelowAnOverlay(t *testing.T) {
+	onSmallDisk(t, func(t *testing.T, file string) {
+		in := func(names ...string) string { return filepath.Join(filepath.Dir(file), filepath.Join(names...)) }
+		for _, folder := range []string{"lower", "upper 1", "upper 12", "work", "merged"} {
+			must(t, os.Mkdir(in(folder), 0o700))
+		}
+		folders := fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", in("lower"), in("upper 1"), in("work"))
+		must(t, syscall.Mount("none", in("merged"), "overlay", 0, folders))
+		m := open(t, history.Options{File: in("merged", "h.db")})
+		m.say("first")
+		_, erased := history.Erase(t.Context(), in("upper 1", "h.db"), "bob")
+		_, restored := history.Restore(t.Context(), in("upper 1", "new.db"), in("merged", "h.db"), time.Now())
+		for _, err := range []error{erased, restored} {
+			if err == nil || !strings.Contains(err.Error(), "overlay") {
+				t.Errorf("the error is %v", err)
+			}
+		}
+		if !m.say("second").Stored() || !open(t, history.Options{File: in("upper 12", "h.db")}).say("other").Stored() {
+			t.Error("a message is not stored")
+		}
+	})
+}

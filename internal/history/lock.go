@@ -23,6 +23,21 @@ var (
 	errElsewhere = fmt.Errorf("%w: run this command there. If none runs, copy both files to a local disk", errHasLog)
 )
 
+// An overlay has its own locks for the files of its upper folder.
+var errBelowOverlay = errors.New("it is in the upper folder of a mounted overlay, where a server in a container may use it: " +
+	"use it through that mount, or stop the container")
+
+// checkMount returns an error if nobody should change a file by this name.
+func checkMount(name string) error {
+	switch {
+	case isOnNetwork(name):
+		return errNetwork
+	case isBelowOverlay(name):
+		return errBelowOverlay
+	}
+	return nil
+}
+
 // lock keeps other servers off a file: two would give IDs twice, and by two names of one
 // file they would destroy it. It goes by the file, whatever its name, and ends with the
 // program, however that ends. Commands that only read do not take it.
@@ -45,8 +60,8 @@ const lockByName = runtime.GOOS != "linux"
 // files next to it.
 func newLock(name string) (*lock, error) {
 	const private = 0o600
-	if isOnNetwork(name) {
-		return nil, errNetwork
+	if err := checkMount(name); err != nil {
+		return nil, err
 	}
 	if isHeld(name, "-wal") {
 		return nil, ErrInUse

@@ -203,8 +203,8 @@ var errMoved = errors.New("it was moved, deleted or replaced during this command
 
 // readWrite opens a file that exists.
 func readWrite(name string, do func(*file) error) error {
-	if isOnNetwork(name) {
-		return errNetwork
+	if err := checkMount(name); err != nil {
+		return err
 	}
 	name, err := realName(name)
 	if err != nil {
