@@ -70,6 +70,8 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 	for err := error(nil); err == nil; {
 		previous := key
 		switch key, err = keys.next(); {
+		case (key == ctrlC || key == ctrlD || key == ctrlZ) && keys.in.Buffered() > 0:
+			// This is a paste without marks. If the program left the terminal, the shell would run the rest.
 		case key == ctrlC:
 			interrupt()
 		case key == ctrlZ:

@@ -19,3 +19,14 @@ func TestHomeAndEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestPastedKeysDoNotLeaveTheTerminal(t *testing.T) {
+	for _, key := range []string{ctrlC, ctrlD, ctrlZ} {
+		interrupted := false
+		pasted := strings.NewReader("one\r" + key + "\rthree\r")
+		got, err := io.ReadAll(newEditor(nil, pasted, io.Discard, func() { interrupted = true })) // Suspend would panic
+		if string(got) != "one\n\nthree\n" || err != nil || interrupted {
+			t.Errorf("%q: got %q, %v; interrupted: %v", key, got, err, interrupted)
+		}
+	}
+}

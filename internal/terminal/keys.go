@@ -15,6 +15,7 @@ import (
 
 const (
 	ctrlC  = "\x03"
+	ctrlD  = "\x04"
 	ctrlE  = "\x05"
 	ctrlU  = "\x15"
 	ctrlW  = "\x17"
