@@ -48,9 +48,17 @@ const perConversation = 6000;
 /** Smaller conversations count as equal, so a flood of tiny ones cannot keep a new one out. */
 const smallPrivate = 30_000;
 
+/** @param {Message} m */
+const sizeOf = (m) => m.text.length + perMessage;
+
+/** Others decide how many messages it has, so the work for a new one must not depend on that. */
 export class Conversation {
-  /** @type {Message[]} */
+  /** In the order of `at`. Only insert and keep may change the list. @type {Message[]} */
   messages = [];
+  /** Those of them that the user has written. Only they can have another state than sent. @type {Message[]} */
+  mine = [];
+  /** Its size in characters, for the limits. */
+  size = perConversation;
   unread = 0;
   /** The first message that was new when the user came back. @type {Message | null} */
   firstNew = null;
@@ -65,11 +73,6 @@ export class Conversation {
     this.complete = name !== room; // the server stores no private messages
   }
 
-  /** Its size in characters, for the limits. */
-  get size() {
-    return this.messages.reduce((size, m) => size + m.text.length + perMessage, perConversation);
-  }
-
   /** The newest ID. */
   get newest() {
     return this.messages.at(-1)?.at ?? 0;
@@ -77,7 +80,7 @@ export class Conversation {
 
   /** Has the user written in it? Strangers cannot bring that about. */
   get ours() {
-    return this.messages.some((m) => m.mine);
+    return this.mine.length > 0;
   }
 
   /** The oldest ID. */
@@ -90,16 +93,25 @@ export class Conversation {
     let i = this.messages.length;
     while (i > 0 && this.messages[i - 1].at > message.at) i--;
     this.messages.splice(i, 0, message);
+    if (message.mine) this.mine.push(message);
+    this.size += sizeOf(message);
+  }
+
+  /** @param {(m: Message, index: number) => boolean} stays */
+  keep(stays) {
+    this.messages = this.messages.filter(stays);
+    this.mine = this.messages.filter((m) => m.mine);
+    this.size = this.messages.reduce((size, m) => size + sizeOf(m), perConversation);
   }
 
   /** @param {Message} message */
   remove(message) {
-    this.messages = this.messages.filter((m) => m !== message);
+    this.keep((m) => m !== message);
   }
 
   /** @param {number} id */
   has(id) {
-    return id > 0 && this.messages.some((m) => m.id === id);
+    return id > 0 && id <= this.newest && this.messages.some((m) => m.id === id);
   }
 }
 
@@ -141,7 +153,7 @@ export class Chat {
 
   /** Is there a message that only this page may have? */
   get unsent() {
-    return [...this.conversations.values()].some((c) => c.messages.some((m) => m.state !== "sent"));
+    return [...this.conversations.values()].some((c) => c.mine.some((m) => m.state !== "sent"));
   }
 
   /** @param {string} name */
@@ -263,10 +275,10 @@ export class Chat {
     if (c.has(line.id)) return null;
     // The server got this message of ours before the connection was lost, or answered with ID 0 (X-4).
     const lacksID = (/** @type {Message} */ m) => {
-      if (m.state === "sent") return m.mine && m.id === 0 && m.time.getTime() === line.time?.getTime();
+      if (m.state === "sent") return m.id === 0 && m.time.getTime() === line.time?.getTime();
       return m.state === "unsure" || (m.why === lost && line.id > m.at); // an older line only has the same text
     };
-    const own = line.id > 0 && c.messages.find((m) => lacksID(m) && m.from === line.from && m.text === line.text);
+    const own = line.id > 0 && c.mine.find((m) => lacksID(m) && m.from === line.from && m.text === line.text);
     if (own) {
       this.confirm(c, own, line);
       return null;
@@ -309,7 +321,7 @@ export class Chat {
     if (c.name !== room) return this.#limitPrivate();
     const { length } = c.messages;
     // An old message of ours stays. With its ID, it would hide that those behind it are missing.
-    const waits = c.messages.some((m, i) => m.state === "waiting" && i < length - truncatedRoom);
+    const waits = c.mine.some((m) => m.state === "waiting" && !c.messages.includes(m, -truncatedRoom));
     if (!waits && (!this.reading || this.current !== room)) {
       if (length > maxRoom) this.#truncate(c, truncatedRoom);
     } else if (length > maxWhileReading || c.size > maxSizeWhileReading) this.#truncate(c, length - truncatedRoom);
@@ -346,7 +358,7 @@ export class Chat {
   #truncate(c, count) {
     const end = c.messages.length - count;
     if (c.name !== room && count > 0) c.messages[end].gap = true; // private messages cannot load again
-    c.messages = c.messages.filter((m, i) => i >= end || m.state !== "sent");
+    c.keep((m, i) => i >= end || m.state !== "sent");
     if (c.firstNew && !c.messages.includes(c.firstNew)) c.firstNew = c.messages.find((m) => c.unread > 0 && m.id > 0) ?? null;
     c.complete = c.name !== room;
   }
@@ -470,7 +482,7 @@ export class Chat {
 
   /** Removes all messages with an ID. The next ones do not continue them. */
   clearHistory() {
-    this.room.messages = this.room.messages.filter((m) => m.id === 0);
+    this.room.keep((m) => m.id === 0);
     this.room.firstNew = null;
     for (const m of this.room.messages) m.at = 0;
     this.room.complete = false;

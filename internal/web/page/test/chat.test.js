@@ -43,3 +43,22 @@ test("a flood before our answer leaves no hole behind our message", () => {
   chat.receive({ id: 1201, from: "bob", text: "flood" });
   assert.equal(chat.room.messages.length, 500);
 });
+
+for (const privately of [false, true]) {
+  test(`a new ${privately ? "private" : "public"} message does not walk through the stored ones`, () => {
+    const chat = new Chat();
+    const c = chat.conversation(privately ? "bob" : "");
+    const receive = (n) => chat.receive({ id: privately ? 0 : n, time: null, from: "bob", text: "x", privately });
+    chat.setSeen(false, true);
+    for (let n = 1; n <= 3000; n++) receive(n);
+    let reads = 0;
+    const get = (list, key) => {
+      reads++;
+      return list[key];
+    };
+    c.messages = new Proxy(c.messages, { get });
+    receive(3001);
+    assert.ok(!chat.unsent && reads < 100, `${reads} reads`);
+    assert.equal(c.messages.length, 3001);
+  });
+}
