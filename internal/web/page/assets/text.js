@@ -68,6 +68,8 @@ const maxUnusual = 20;
 const unusualPerClick = 1000;
 /** And at most as much as a line has by default. The time for the layout grows faster than the length. */
 const perClick = /^.{0,16384}/su;
+/** The same with a stamp and a name. */
+const usualLine = /^.{0,16500}/su;
 
 /**
  * Returns the beginning of a text that has few unusual characters.
@@ -211,11 +213,11 @@ export const spelled = (text) => text.replace(controls, code).replace(directions
 
 /**
  * Returns all of a text in a form that is fast to lay out. After too many unusual characters,
- * it has codes for everything but ASCII.
+ * or beyond the longest usual line, it has codes for everything but ASCII.
  * @param {string} text
  */
 export function tamed(text) {
-  const beginning = ordinaryPart(text);
+  const beginning = ordinaryPart(usualLine.exec(text)?.[0] ?? "");
   return beginning + text.slice(beginning.length).replace(/[^\t -~]/g, code);
 }
 

@@ -169,6 +169,10 @@ test("a text is folded after 20 unusual characters", () => {
   }
 });
 
+test("a tamed text has codes beyond the length of a usual line", () => {
+  assert.ok(tamed("aא".repeat(8251)) === `${"aא".repeat(8250)}a\\u05d0`);
+});
+
 test("a tamed text has codes after 20 unusual characters", () => {
   assert.equal(tamed(`${"\u13a0".repeat(21)} é!`), `${"\u13a0".repeat(20)}\\u13a0 \\u00e9!`);
   assert.equal(tamed("é".repeat(5000)), "é".repeat(5000));
