@@ -24,8 +24,7 @@ var (
 )
 
 // An overlay has its own locks for the files of its upper folder.
-var errBelowOverlay = errors.New("it is in the upper folder of a mounted overlay, where a server in a container may use it: " +
-	"use it through that mount, or stop the container")
+var errBelowOverlay = errors.New("it is in an overlay's upper folder, so a container may use it: run this command there, or stop that container")
 
 // checkMount returns an error if nobody should change a file by this name.
 func checkMount(name string) error {

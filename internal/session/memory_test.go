@@ -202,7 +202,9 @@ func TestMemoryOfALateDeparture(t *testing.T) {
 	r := newRoom(t)
 	memory := r.limitMemory(1 << 30)
 	p, talker := r.join(), r.join()
-	r.instead = func(a session.Ask) (session.Reply, bool, bool) { return session.Reply{}, false, a.Kind != session.Publish }
+	r.instead = func(a session.Ask) (session.Reply, bool, bool) {
+		return session.Reply{}, false, a.Kind != session.Publish
+	}
 	p.send("inbox\n")
 	p.EOF(r.now)
 	talker.expect("msg "+strings.Repeat("x", 15_000)+"\n", "msgok 1")
