@@ -195,6 +195,22 @@ func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
 	}
 }
 
+// LingersInSilence is like [Peer.EndsInOrder] for a client that sends nothing for most of the second. It
+// finds no fault if the machine is too busy to tell.
+func (p *Peer) LingersInSilence(asked time.Time) (wrong string) {
+	const silence = Lingering * 8 / 10
+	p.Ended()
+	p.t.Note("EOF has arrived, and %s is silent for about %v. The server must still read after that.", p.Who, silence)
+	p.t.Pause(silence - time.Since(asked))
+	for range 3 { // the first byte to a closed socket only provokes the reset
+		if !p.TrySend("x\n") && time.Since(asked) < Lingering {
+			return "it closed the socket early, because nothing was sent after EOF"
+		}
+		p.t.Pause(Gap)
+	}
+	return ""
+}
+
 // discarded is more than a usual buffer holds. Over a network, it may not arrive within the second.
 const discarded = 72 << 10
 

@@ -25,7 +25,7 @@ func Numbers() []Number {
 		{
 			"P-8",
 			[]string{"16,384 bytes", "1 MiB"},
-			[]string{"line-too-long", "endless-line", "sum-longest-line", "sum-too-long", "client-long-line"},
+			[]string{"line-too-long", "longest-line-anywhere", "endless-line", "sum-longest-line", "sum-too-long", "client-long-line"},
 			"A line's memory is not visible from outside.",
 		},
 		{
@@ -42,14 +42,17 @@ func Numbers() []Number {
 		{"P-15", []string{"1 s"}, []string{"ends-in-order", "sum-ends-in-order"}, "The checks accept about 0.8 to 1.2 s. EOF must come within 0.5 s. After it, the checks send 72 KiB over loopback, and else a short line. The end after a long HTTP line is not timed."},
 		{"P-17", []string{"4"}, []string{"browser-refused"}, "The check tries one multiple. The server's tests cover HTTP/2."},
 		{"P-20", []string{"1"}, []string{"given-name-new"}, "The check covers that numbers increase. The first number is visible only after a restart."},
-		{"P-21", []string{"1", "32 characters"}, []string{"name-length", "login-without-name"}, ""},
+		{"P-21", []string{"1", "32 characters"}, []string{"name-length", "longest-name-kept", "login-without-name"}, ""},
 		{"P-50", []string{"0"}, []string{"msg-count-without-sender"}, ""},
 		{"P-54", []string{"1,000", "1 MiB"}, []string{"inbox-limits"}, "In the dialect of the course, ten (`inbox-ten`)."},
 		{
 			"P-60",
 			[]string{"11th", "1 s", "10 s", "11", "10", "150 ms", "10.5 s", "1", "1,000,000", "0"},
-			[]string{"spam-eleventh-refused", "spam-second", "spam-block-ends", "spam-block-not-prolonged", "spam-steady-talk"},
-			"The last twentieth of the second or of the block may be missing. The server's tests cover its settings.",
+			[]string{
+				"spam-eleventh-refused", "spam-second", "spam-second-private", "spam-block-ends", "spam-block-not-prolonged", "spam-block-private",
+				"spam-steady-talk",
+			},
+			"The last twentieth of the second or of the block may be missing. The checks do not wait for the end of a second block, but read its N. The server's tests cover its settings.",
 		},
 		{"P-61", []string{"1", "10"}, []string{"spam-block-not-prolonged"}, "N must be exact in the last quarter of the block; at first, 1 to 10 will do."},
 		{

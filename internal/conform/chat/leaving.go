@@ -97,7 +97,7 @@ func nameFreeInAnyState(t *conform.ServerT) {
 		enter func(bob *conform.Peer)
 	}{
 		{"Bob logs in a second time.", func(bob *conform.Peer) {
-			bob.Name = t.Name("robert")
+			bob.Name = "x" + bob.Name
 			login(bob, bob.Name, "loginok")
 		}},
 		{"Bob switches to sync mode.", func(bob *conform.Peer) { mode(bob, "sync") }},
@@ -111,13 +111,21 @@ func nameFreeInAnyState(t *conform.ServerT) {
 		}},
 		{"Bob sends eleven messages, so the server blocks him.", func(bob *conform.Peer) { burst(t, bob) }},
 	} {
-		bob := member(t, fmt.Sprint("bob", i+1))
-		bob.PassOver(isMessage)
-		t.Note("%s", state.note)
-		state.enter(bob)
-		bob.Close()
-		inherits(t, alice, bob)
+		for j, leave := range []func(*conform.Peer){(*conform.Peer).Close, (*conform.Peer).Reset} {
+			bob := member(t, fmt.Sprint("bob", 2*i+j+1))
+			bob.PassOver(isMessage)
+			t.Note("%s", state.note)
+			state.enter(bob)
+			leave(bob)
+			inherits(t, alice, bob)
+		}
 	}
+	commands, filling := toFillBuffers(t, alice)
+	bob := stalled(t, "bob", alice)
+	_ = bob.SendWithin(conform.Silence, commands) // the server may stop reading (P-71a)
+	t.Let(conform.Silence + min(filling, t.Timeout()))
+	bob.Close() // with unread input, that is a reset
+	inherits(t, alice, bob)
 }
 
 // inherits lets alice take the name of bob, who has just left.

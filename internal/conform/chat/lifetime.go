@@ -110,17 +110,22 @@ func longMessage(t *conform.ServerT, number int) string {
 	return fmt.Sprintf("line %d,%s", number, strings.Repeat(token, (floodLine-20)/len(token)))
 }
 
+// wideMessage is a longMessage with about three times as many bytes as characters.
+func wideMessage(t *conform.ServerT, number int) string {
+	return fmt.Sprintf("line %d,%s", number, t.Text(strings.Repeat("€", (floodLine-40)/len("€"))))
+}
+
 // talk connects speakers one after the other. Each publishes ten long messages, which
 // must reach the listener, although another client does not read. late describes a line
 // that came later than P-71 allows.
-func talk(t *conform.ServerT, speakers iter.Seq[int], listener, unread *conform.Peer) (sent []string, late string) {
-	expect := func(p *conform.Peer, want conform.Want) {
+func talk(t *conform.ServerT, speakers iter.Seq[int], message func(*conform.ServerT, int) string, listener, unread *conform.Peer) (sent []string, late string) {
+	expect := func(p *conform.Peer, want conform.Want, since time.Duration) {
 		want.WhyNone = func(string) string {
 			t.Note("Nothing comes. The client that does not read disconnects.")
 			unread.Reset()
 			return ifServed(t, p, "the server waits for a client that does not read, and all others wait with it")
 		}
-		if lateBeside(t, p, want) {
+		if lateBeside(t, p, want, since) {
 			late = fmt.Sprintf("a line to %s took more than %v", p.Who, seeing)
 		}
 	}
@@ -129,16 +134,19 @@ func talk(t *conform.ServerT, speakers iter.Seq[int], listener, unread *conform.
 		speaker.PassOver(isMessage)
 		var lines []string
 		for j := range 10 {
-			text := longMessage(t, i*10+j+1)
+			text := message(t, i*10+j+1)
 			sent = append(sent, text)
 			lines = append(lines, "msg "+text)
 		}
 		speaker.SendTogether(lines...)
+		asked := t.Clock()
+		var answered []time.Duration
 		for range lines {
-			expect(speaker, msgok)
+			expect(speaker, msgok, asked)
+			answered = append(answered, t.Clock())
 		}
-		for _, text := range sent[len(sent)-len(lines):] {
-			expect(listener, publicMessage(text))
+		for j, text := range sent[len(sent)-len(lines):] {
+			expect(listener, publicMessage(text), answered[j])
 		}
 		speaker.Leave()
 	}
@@ -149,13 +157,14 @@ func talk(t *conform.ServerT, speakers iter.Seq[int], listener, unread *conform.
 const seeing = time.Second
 
 // lateBeside expects a line while another client does not read, and reports whether it
-// was late. The assignment has no limit for that.
-func lateBeside(t *conform.ServerT, p *conform.Peer, want conform.Want) bool {
+// was late. The assignment has no limit for that. The time counts from since, a value of the
+// check's clock, so that the delays of several lines add up.
+func lateBeside(t *conform.ServerT, p *conform.Peer, want conform.Want, since time.Duration) bool {
 	if t.Course() {
 		p.Expect(want)
 		return false
 	}
-	return p.ExpectWithin(seeing, want)
+	return p.ExpectWithin(max(since+seeing-t.Clock(), conform.Gap), want)
 }
 
 // failIfLate fails the check if lines were late.
@@ -211,7 +220,7 @@ func talkPastSilent(t *conform.ServerT, listener *conform.Peer) *conform.Peer {
 	failIfLate(t, t.InTime(func(attempt int) string {
 		silent = unread(t, fmt.Sprintf("silent%d", attempt), readsLittle, listener)
 		silent.Send("login " + silent.Name)
-		_, late := talk(t, t.AllOf(floodSpeakers, "speakers"), listener, silent)
+		_, late := talk(t, t.AllOf(floodSpeakers, "speakers"), longMessage, listener, silent)
 		return late
 	}))
 	settled(listener)
@@ -244,7 +253,7 @@ func lateReaderLosesNothing(t *conform.ServerT) {
 	var reader *conform.Peer
 	failIfLate(t, t.InTime(func(attempt int) (late string) {
 		reader = unread(t, fmt.Sprintf("late%d", attempt), nil, alice)
-		sent, late = talk(t, t.UpTo(speakers, "speakers"), alice, reader)
+		sent, late = talk(t, t.UpTo(speakers, "speakers"), longMessage, alice, reader)
 		if late != "" {
 			reader.Close()
 		}

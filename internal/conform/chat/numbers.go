@@ -15,9 +15,9 @@ import (
 var numbers = []*conform.Check{
 	{
 		ID: "name-free-in-any-state", Rule: proto.P11, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
-		Title:      "A closed connection's name is also free after a second login, in sync mode, within a too long line and during a block",
-		Hint:       "Remove the client under its present name as soon as its stream ends. Do not wait for its inbox or its block.",
-		Needs:      []string{"name-free-after-close", "rename", "sync-mode", "line-too-long", "spam-eleventh-refused"},
+		Title:      "A close or a reset frees the name in any state, also in sync mode, during a block and with unread answers",
+		Hint:       "Remove the client under its present name as soon as its stream ends. Do not wait for its inbox, its block or its queue.",
+		Needs:      []string{"name-free-after-close", "name-free-after-reset", "two-in-one-segment", "rename", "sync-mode", "line-too-long", "spam-eleventh-refused"},
 		TestServer: nameFreeInAnyState,
 	},
 	{
@@ -42,6 +42,20 @@ var numbers = []*conform.Check{
 		TestServer: endsInOrder,
 	},
 	{
+		ID: "longest-name-kept", Rule: proto.P21, Also: []proto.Rule{proto.P22}, Step: conform.ExtraStep, Strict: true,
+		Title:      "All 32 characters of a name count",
+		Hint:       "Store the whole name. In C, a name of 32 characters needs an array of 33 bytes.",
+		Needs:      []string{"name-length", "rename", "privmsg-delivered", "privmsg-only-recipient"},
+		TestServer: longestNameKept,
+	},
+	{
+		ID: "longest-line-anywhere", Rule: proto.P8, Also: []proto.Rule{proto.P53}, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
+		Title:      "A private message may have 16,384 bytes too, and an inbox stores all of them",
+		Hint:       "Limit a line in one place, where you read it. The sender's name makes the line that you store longer than that.",
+		Needs:      []string{"line-too-long", "inbox-own", "privmsg-to-oneself"},
+		TestServer: longestLineAnywhere,
+	},
+	{
 		ID: "inbox-limits", Rule: proto.P54, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "The inbox stores the newest 1,000 messages, up to 1 MiB",
 		Hint:       "Count all messages, public and private, and their bytes, and drop the oldest ones until both counts are within their limits.",
@@ -56,10 +70,24 @@ var numbers = []*conform.Check{
 		TestServer: spamSecond,
 	},
 	{
+		ID: "spam-second-private", Rule: proto.P60, Step: conform.ExtraStep, Strict: true,
+		Title:      "Private messages in sync mode are counted for one second too",
+		Hint:       "Use the same filter for all messages of a connection, in both modes.",
+		Needs:      []string{"spam-second", "spam-counts-messages", "privmsg-to-oneself", "sync-holds-messages"},
+		TestServer: spamSecondPrivate,
+	},
+	{
+		ID: "spam-block-private", Rule: proto.P60, Also: []proto.Rule{proto.P61}, Step: conform.ExtraStep, Strict: true,
+		Title:      "A block for private messages in sync mode has the same length",
+		Hint:       "Use the same filter for all messages of a connection, in both modes.",
+		Needs:      []string{"two-in-one-segment", "privmsg-to-oneself", "sync-holds-messages"},
+		TestServer: spamBlockPrivate,
+	},
+	{
 		ID: "outbox-limit", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "A client is disconnected when about 1 MiB of messages waits for it, unless the server refuses private ones",
 		Hint:       "Count the bytes of the public and private messages in each client's queue, not their number. A timeout alone does not limit them.",
-		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient"},
+		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient", "text-letters", "cut-character"},
 		TestServer: outboxLimit,
 	},
 	{
@@ -123,6 +151,7 @@ func endsInOrder(t *conform.ServerT) {
 	}{
 		{"browser", request, (*conform.Peer).EndsInOrder},
 		{"secure", "\x16\x03\x01", (*conform.Peer).EndsInOrder},
+		{"silent", request, (*conform.Peer).LingersInSilence},
 		{"quiet", request, func(p *conform.Peer, _ time.Time) string { return p.DiscardsInput() }},
 	} {
 		late := t.InTime(func(attempt int) string {
@@ -138,6 +167,29 @@ func endsInOrder(t *conform.ServerT) {
 	}
 }
 
+func longestNameKept(t *conform.ServerT) {
+	peers := members(t, "alice", "bob")
+	t.Note("Their new names differ only in the last character.")
+	for _, p := range peers {
+		p.Name = (t.Name("") + strings.Repeat("y", 31))[:31] + p.Who[:1]
+		login(p, p.Name, "loginok")
+	}
+	alice, bob, text := peers[0], peers[1], t.Text("hi")
+	alice.Send(privmsg(bob.Name, text))
+	alice.Expect(msgok)
+	bob.Expect(conform.Exactly(privmsg(alice.Name, text)))
+}
+
+func longestLineAnywhere(t *conform.ServerT) {
+	alice := toItself(t, "alice")
+	line := alice.start + t.Text(longText(t, limit-len(alice.start+t.Text(""))))
+	alice.Send(line)
+	alice.Expect(msgok)
+	if got := read(t, alice.Peer); !slices.Equal(got, []string{line}) {
+		t.Fail(conform.WrongLine, fmt.Sprintf("the message of %d bytes in alice's inbox", limit), "it was missing or changed")
+	}
+}
+
 // The limits of an inbox (P-54).
 const (
 	inboxMessages = 1000
@@ -145,9 +197,10 @@ const (
 )
 
 func inboxLimits(t *conform.ServerT) {
-	alice, bob := chatter(t, "alice"), member(t, "bob")
-	mode(alice, "sync")
-	mode(bob, "sync")
+	alice, bob, carol := chatter(t, "alice"), member(t, "bob"), chatter(t, "carol")
+	for _, p := range []*conform.Peer{alice, bob, carol} {
+		mode(p, "sync")
+	}
 	// A server may limit an inbox for only one kind of messages. So each kind is the last for somebody.
 	overfill := func(who string, speakers int, text func(number int) string) map[*conform.Peer][]string {
 		public := fill(t, who, speakers, text)
@@ -168,13 +221,16 @@ func inboxLimits(t *conform.ServerT) {
 	}
 	t.Note("More than 1 MiB arrives for them.")
 	const long = 4000
+	short := sent[alice]
 	sent = overfill("orator", inboxBytes/long/10+4, func(number int) string {
 		word := t.Text("ø") // two bytes, but one character
 		return fmt.Sprintf("long %d,%s", number, strings.Repeat(word, long/len(word)))
 	})
 	holdsInboxBytes(t, alice, sent[alice])
 	holdsInboxBytes(t, bob, sent[bob])
-	settled(alice, bob)
+	t.Note("Carol's inbox was still full of the short messages. So a long one must displace several.")
+	holdsInboxBytes(t, carol, slices.Concat(short, sent[alice]))
+	settled(alice, bob, carol)
 }
 
 // holdsInboxBytes reads p's inbox, which must contain as many of these texts as fit.
@@ -246,51 +302,6 @@ func newest(t *conform.ServerT, p *conform.Peer, want []string) (all []string) {
 	return all
 }
 
-// spamSecond only sends messages whose verdict does not depend on the server's clock. They
-// are sent more than a second after an answer, or answered within a second of the first.
-func spamSecond(t *conform.ServerT) {
-	alice := chatter(t, "alice")
-	alice.PassOver(isMessage)
-	t.Note("Alice publishes ten messages at once, and ten more when the last of them is a second old.")
-	for range 2 {
-		letsAll(t, alice, rate)
-		t.Pause(time.Second + conform.Gap)
-	}
-	t.Note("Bob publishes one message, and nine later. When only the first is a second old, he may publish one more, but not two.")
-	for attempt, ms := range []time.Duration{950, 900, 800, 700, 600, 600} { // a busy machine needs a wider margin
-		bob := chatter(t, fmt.Sprintf("bob%d", attempt+1))
-		bob.PassOver(isMessage)
-		lets(t, bob, "early")
-		t.Pause(time.Second - ms*time.Millisecond + conform.Silence)
-		began := time.Now()
-		letsAll(t, bob, rate-1)
-		t.Pause(ms*time.Millisecond - time.Since(began))
-		lets(t, bob, "ten")
-		bob.Send("msg " + t.Text("eleven"))
-		line := answer(t, bob)
-		switch {
-		case isMessageError(line):
-			return
-		case time.Since(began) < time.Second:
-			t.FailBecause(acceptsEleven, conform.WrongLine, refusal(t).Says+", to the eleventh message within a second", "bob got %s", conform.Quote(line+"\n"))
-		}
-		t.Note("The answers came too late for this test, so it is repeated.")
-	}
-	t.Remark("the answers came too late to tell whether the server counts a whole second")
-}
-
-// letsAll publishes n messages from p at once. The server must accept them.
-func letsAll(t *conform.ServerT, p *conform.Peer, n int) {
-	var lines []string
-	for i := range n {
-		lines = append(lines, "msg "+burstText(t, p, i+1))
-	}
-	p.SendTogether(lines...)
-	for range lines {
-		p.Expect(msgok)
-	}
-}
-
 // The limits of a client that does not read (P-71).
 const (
 	outboxBytes = 1 << 20
@@ -311,13 +322,13 @@ func outboxLimit(t *conform.ServerT) {
 	}
 	alice := member(t, "alice")
 	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) int {
-		talk(t, slices.Values([]int{round}), alice, reader) // other checks judge delays
+		talk(t, slices.Values([]int{round}), wideMessage, alice, reader) // other checks judge delays
 		return 0
 	})
 	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) int {
 		var texts []string
 		for i := range 10 {
-			texts = append(texts, longMessage(t, round*10+i+1))
+			texts = append(texts, wideMessage(t, round*10+i+1))
 		}
 		return whisperAll(t, fmt.Sprintf("%sfriend%d", reader.Who, round+1), reader, texts)
 	})
@@ -424,26 +435,15 @@ func catchesUp(t *conform.ServerT, reader *conform.Peer, accepted int) {
 // writeTimeout fills the buffers with a client's own answers, which P-71(b) does not count. So the
 // check sends nothing to others, and can wait at the same time as those of the spam filter.
 func writeTimeout(t *conform.ServerT) {
-	alice, fence := member(t, "alice"), t.Fence().Command
-	commands := floodSpeakers * 10 * floodLine / len(usual(t, alice, fence)+"\n")
-	patience := noticing + min(timeToAnswer(t, alice, commands), stalling) // large buffers take that long to fill
-	reader := t.DialUnread("stalled", nil)
-	reader.Send("sync", "login "+reader.Name) // the messages of other checks go to its inbox
-	isGone := func() bool { return !slices.Contains(namesAsked(alice), reader.Name) }
-	for range t.Attempts("the login of the stalled client", t.Timeout()) {
-		if !isGone() {
-			break
-		}
-	}
-	if isGone() {
-		t.Skip("it requires a login in sync mode, which failed: see the checks of P-22 and P-40")
-	}
-	t.Note("The client stalled sends %s %d times, and reads no answer.", conform.Quote(fence+"\n"), commands)
+	alice := member(t, "alice")
+	commands, filling := toFillBuffers(t, alice)
+	patience := noticing + min(filling, stalling)
+	reader := stalled(t, "stalled", alice)
 	expected := fmt.Sprintf("%s to stay in `users` for %v, and to be gone after %v", reader.Name, stalling, noticing)
 	began, counted := time.Now(), t.Clock()
-	reader.TrySend(strings.Repeat(fence+"\n", commands)) // the server stops reading, as P-71(a) says
+	reader.TrySend(commands) // the server stops reading, as P-71(a) says
 	for range t.Attempts("the stalled client to be disconnected", patience-(t.Clock()-counted)) {
-		if !isGone() {
+		if slices.Contains(namesAsked(alice), reader.Name) {
 			continue
 		}
 		if took := time.Since(began); took < stalling*19/20 { // a busy machine only makes it longer
@@ -453,6 +453,29 @@ func writeTimeout(t *conform.ServerT) {
 		return
 	}
 	t.Fail(conform.WrongLine, expected, "it is still there")
+}
+
+// stalled connects a client that reads nothing, and waits until the witness sees its name.
+func stalled(t *conform.ServerT, who string, witness *conform.Peer) *conform.Peer {
+	p := t.DialUnread(who, nil)
+	p.Send("sync", "login "+p.Name) // the messages of other checks go to its inbox
+	for range t.Attempts("the login of the stalled client", t.Timeout()) {
+		if slices.Contains(namesAsked(witness), p.Name) {
+			return p
+		}
+	}
+	t.Skip("it requires a login in sync mode, which failed: see the checks of P-22 and P-40")
+	panic("unreachable: Skip ends the check")
+}
+
+// toFillBuffers returns commands with more answers than any system buffers, and about how long the
+// server needs for them.
+func toFillBuffers(t *conform.ServerT, p *conform.Peer) (commands string, takes time.Duration) {
+	fence := t.Fence().Command
+	n := floodSpeakers * 10 * floodLine / len(usual(t, p, fence)+"\n")
+	takes = timeToAnswer(t, p, n)
+	t.Note("The next client sends %s %d times, and reads no answer.", conform.Quote(fence+"\n"), n)
+	return strings.Repeat(fence+"\n", n), takes
 }
 
 // timeToAnswer estimates from a sample how long the server needs for n fence commands.

@@ -161,7 +161,7 @@ func sendBurst(t *conform.ServerT, p *conform.Peer) {
 
 // block is a connection that is blocked for spam.
 type block struct {
-	*conform.Peer
+	voice
 	begun time.Time // at the latest when the block began
 	known time.Time // at the earliest when the block began
 	first int       // the number of the first refused message
@@ -174,7 +174,7 @@ func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
 		p := connect(who)
 		begun := time.Now()
 		if got, number := orTwelfth(t, p, burst(t, p)); isMessageError(got) {
-			return block{p, begun, time.Now(), number}
+			return block{inPublic(p), begun, time.Now(), number}
 		}
 		p.Leave()
 	}
@@ -193,12 +193,12 @@ func blockedAfterAPause(t *conform.ServerT) block {
 	}
 	p := t.Login("alice1")
 	p.PassOver(isMessage)
-	letsAll(t, p, rate)
+	letsAll(t, inPublic(p), rate)
 	t.Pause(700 * time.Millisecond)
 	begun := time.Now()
 	p.Send("msg " + burstText(t, p, rate+1))
 	if isMessageError(answer(t, p)) {
-		return block{p, begun, time.Now(), rate + 1}
+		return block{inPublic(p), begun, time.Now(), rate + 1}
 	}
 	p.Leave() // on a busy machine, the second may be over
 	return blocked(t, chatters(t))
@@ -278,19 +278,13 @@ func stillRefused(t *conform.ServerT, p block, text string) (answered bool) {
 	return ok
 }
 
-// lets fails the check unless a message from p is accepted now.
-func lets(t *conform.ServerT, p *conform.Peer, text string) {
-	p.Send("msg " + t.Text(text))
-	p.Expect(msgok)
-}
-
 func spamBlockEnds(t *conform.ServerT) {
 	alice := blocked(t, chatters(t))
 	t.Note("Alice sends nothing for %v, then ten messages at once.", afterBlock(t))
 	t.Pause(afterBlock(t))
 	began := time.Now()
 	for i := range rate {
-		lets(t, alice.Peer, fmt.Sprintf("after the block %d", i+1))
+		lets(t, alice.voice, fmt.Sprintf("after the block %d", i+1))
 	}
 	if t.Course() {
 		refusesAFlood(t, alice.Peer)
@@ -311,7 +305,7 @@ func refusesOneMore(t *conform.ServerT, p *conform.Peer, began time.Time) {
 		t.Fail(conform.WrongLine, "as the answer to the eleventh message: "+refusal(t).Says, "it was %s", conform.Quote(got+"\n"))
 	}
 	if isMessageError(got) {
-		stillRefused(t, block{Peer: p, begun: began}, "in the new block")
+		stillRefused(t, block{voice: inPublic(p), begun: began}, "in the new block")
 	}
 }
 
@@ -327,19 +321,24 @@ func spamBlockNotProlonged(t *conform.ServerT) {
 		refusedToTheEnd(t, alice)
 		keepsTrying(t, alice)
 	}
-	t.Note("%v after the first refusal, the block must be over.", afterBlock(t))
-	t.Pause(afterBlock(t) - time.Since(alice.known))
-	lets(t, alice.Peer, "after the block")
+	isLifted(t, alice)
 }
 
-// refusedToTheEnd publishes messages from p until shortly before the block ends, and
+// isLifted waits for the end of a block. Then the server must accept a message.
+func isLifted(t *conform.ServerT, p block) {
+	t.Note("%v after the first refusal, the block must be over.", afterBlock(t))
+	t.Pause(afterBlock(t) - time.Since(p.known))
+	lets(t, p.voice, "after the block")
+}
+
+// refusedToTheEnd sends messages from p until shortly before the block ends, and
 // checks the remaining seconds. It ignores an answer that may have come after the block,
 // because the machine may be busy.
 func refusedToTheEnd(t *conform.ServerT, p block) {
 	for _, percent := range []time.Duration{77, 80, 90, 95} {
 		t.Pause(t.SpamBlock()*percent/100 - time.Since(p.known))
 		sent := time.Now()
-		p.Send("msg " + t.Text(fmt.Sprintf("after %d %% of the block", percent)))
+		p.say(t, fmt.Sprintf("after %d %% of the block", percent))
 		line := answer(t, p.Peer)
 		if p.isOver(t) {
 			return
@@ -382,7 +381,7 @@ func spamSteadyTalk(t *conform.ServerT) {
 		if i > 0 {
 			t.Pause(150 * time.Millisecond)
 		}
-		lets(t, alice, fmt.Sprintf("steady %d", i+1))
+		lets(t, inPublic(alice), fmt.Sprintf("steady %d", i+1))
 	}
 	refusesAFlood(t, alice)
 }
@@ -432,7 +431,7 @@ func spamBlockIsForOne(t *conform.ServerT) {
 	blocked(t, chatters(t))
 	bob := chatter(t, "bob")
 	bob.PassOver(isMessage)
-	lets(t, bob, "it was not me")
+	lets(t, inPublic(bob), "it was not me")
 }
 
 func spamLoginLiftsNothing(t *conform.ServerT) {
@@ -450,7 +449,7 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	bob.PassOver(isMessage)
 	began := time.Now()
 	for i := range rate {
-		lets(t, bob, fmt.Sprintf("before the login %d", i+1))
+		lets(t, inPublic(bob), fmt.Sprintf("before the login %d", i+1))
 	}
 	bob.Send("login " + bob.Name)
 	bob.ExpectLine("loginok")

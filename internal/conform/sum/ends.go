@@ -84,6 +84,12 @@ func endsInOrder(t *conform.ServerT) {
 			return late
 		}
 		p = t.Connect(fmt.Sprintf("bob%d", attempt))
+		asked = time.Now()
+		p.Send("game over")
+		if early := p.LingersInSilence(asked); early != "" {
+			return early
+		}
+		p = t.Connect(fmt.Sprintf("carol%d", attempt))
 		p.Send("game over")
 		return p.DiscardsInput()
 	})

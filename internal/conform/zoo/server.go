@@ -49,6 +49,7 @@ type member struct {
 
 	// The same lock guards these fields, which only flawed servers need.
 	busy      bool
+	awaited   int       // how often a flawed server has waited for it
 	second    time.Time // when counting began
 	delivered int
 	departure time.Time // when another member last left
@@ -106,7 +107,7 @@ func (c *chat) serve(conn net.Conn) error {
 	var writer sync.WaitGroup
 	writer.Go(func() { m.out.write(conn) })
 	err := c.converse(m)
-	if c.freesLate(m) {
+	if c.freesLate(m, err) {
 		pause(late)
 	}
 	switch {
@@ -122,12 +123,14 @@ func (c *chat) serve(conn net.Conn) error {
 	return err
 }
 
-// freesLate reports whether a flawed server delays the removal of m.
-func (c *chat) freesLate(m *member) bool {
+// freesLate reports whether a flawed server delays the removal of m, whose stream has ended with err.
+func (c *chat) freesLate(m *member, err error) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.has("names-free-late") ||
 		c.has("sync-names-free-late") && m.synced ||
+		c.has("reset-names-free-late") && m.synced && !errors.Is(err, io.EOF) && !m.out.isFull() ||
+		c.has("stalled-names-free-late") && m.out.isFull() ||
 		c.has("second-names-free-late") && m.renamed ||
 		c.has("blocked-names-free-late") && time.Now().Before(m.spam.until)
 }
@@ -166,6 +169,14 @@ func hangUp(conn net.Conn, f flaws) {
 	if f.has("lingers-too-long") || f.has("sum-lingers-too-long") {
 		read(lingering + late)
 		return
+	}
+	if f.has("lingers-impatiently") || f.has("sum-lingers-impatiently") {
+		for end := time.Now().Add(lingering); ; {
+			_ = conn.SetReadDeadline(time.Now().Add(min(lingering*3/10, time.Until(end))))
+			if _, err := conn.Read(make([]byte, 4<<10)); err != nil {
+				return
+			}
+		}
 	}
 	if f.has("lingers-asleep") {
 		pause(lingering)

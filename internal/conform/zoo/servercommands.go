@@ -27,6 +27,8 @@ func (c *chat) run(m *member, line string) string {
 		return c.unlock(m, line)
 	case word == "msg" && (hasArg || c.has("says-nothing-at-all")):
 		return c.msg(m, arg)
+	case word == "privmsg" && len(line) > 8<<10 && c.has("private-of-8-kib"):
+		return "cmderr line too long"
 	case word == "privmsg":
 		return c.privmsg(m, arg)
 	case word == "login" && hasArg:
@@ -127,6 +129,9 @@ func (c *chat) login(m *member, name string) string {
 	}
 	if c.has("names-in-small-letters") {
 		name = strings.ToLower(name)
+	}
+	if c.has("names-cut-at-31") {
+		name = name[:min(len(name), 31)]
 	}
 	c.memory.taken[name] = true
 	if !c.has("second-login-keeps-the-name") || !m.authorized {

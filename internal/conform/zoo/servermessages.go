@@ -74,10 +74,7 @@ func (c *chat) privmsg(m *member, arg string) string {
 	case name == "" || text == "":
 		return c.unsupported()
 	}
-	if refused, answer := c.isSpam(m); refused {
-		if c.has("privmsg-prolongs-the-block") {
-			m.spam.until = time.Now().Add(m.spam.block)
-		}
+	if refused, answer := c.isPrivateSpam(m); refused {
 		return answer
 	}
 	to := c.recipient(name)
@@ -212,6 +209,9 @@ func (c *chat) deliver(m *member, line string) bool {
 			return false
 		}
 		return true
+	case c.has("waits-often-for-the-slow") && m.out.waiting() > maxOthersWaiting/2 && m.awaited < 5:
+		m.awaited++
+		pause(600 * time.Millisecond)
 	case c.has("tears-lines"):
 		if m.deliveredNow(time.Now()) > few {
 			c.tear(m, line)
@@ -246,6 +246,10 @@ func (c *chat) store(m *member, line string) {
 		maxBytes *= 100
 	case c.has("inbox-counts-characters"):
 		maxBytes = int(int64(maxBytes) * int64(len(line)) / int64(utf8.RuneCountInString(line))) // exact if the lines are alike
+	case c.has("inbox-drops-only-one") && len(m.inbox.lines) > 0:
+		maxBytes = max(maxBytes, m.inbox.bytes+len(line)-len(m.inbox.lines[0]))
+	case c.has("inbox-cuts-lines"):
+		line = line[:min(len(line), 8<<10)]
 	}
 	if c.has("one-inbox-for-all") {
 		for _, other := range c.members {
@@ -401,7 +405,7 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 	case c.has("silent-while-blocked") && !begins:
 		return true, silence
 	}
-	if c.has("blocks-for-less") && left <= m.spam.block/4 {
+	if (c.has("blocks-for-less") || c.has("blocks-sync-for-less") && m.synced) && left <= m.spam.block/4 {
 		m.spam.until = time.Time{}
 		return false, ""
 	}
@@ -413,4 +417,20 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 		seconds = max(1, left.Round(time.Second)/time.Second)
 	}
 	return true, fmt.Sprintf("msgerr spam, blocked for %d s", seconds)
+}
+
+// isPrivateSpam is isSpam for a private message.
+func (c *chat) isPrivateSpam(m *member) (refused bool, answer string) {
+	if c.has("counts-private-for-less") {
+		m.spam.within /= 2
+		defer func() { m.spam.within *= 2 }()
+	}
+	refused, answer = c.isSpam(m)
+	switch {
+	case refused && c.has("privmsg-prolongs-the-block"):
+		m.spam.until = time.Now().Add(m.spam.block)
+	case !refused && c.has("blocks-private-for-ever") && !m.spam.until.IsZero():
+		return true, "msgerr spam, blocked for 1 s"
+	}
+	return refused, answer
 }

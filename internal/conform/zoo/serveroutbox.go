@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync"
 	"time"
+	"unicode/utf8"
 )
 
 // The limits of P-71.
@@ -18,8 +19,9 @@ const (
 
 // outbox has the data to send to one connection. Adding to it never waits for the client.
 type outbox struct {
-	limit   int           // for others
-	timeout time.Duration // for a client that takes no byte
+	limit   int              // for others
+	length  func(string) int // of a message, for that limit
+	timeout time.Duration    // for a client that takes no byte
 
 	mu       sync.Mutex // guards all below
 	changed  *sync.Cond
@@ -36,7 +38,7 @@ type part struct {
 }
 
 func newOutbox(f flaws) *outbox {
-	o := &outbox{limit: maxOthersWaiting, timeout: stallTimeout}
+	o := &outbox{limit: maxOthersWaiting, length: func(s string) int { return len(s) }, timeout: stallTimeout}
 	switch {
 	case f.has("never-cuts-the-silent"):
 		o.limit, o.timeout = math.MaxInt, time.Hour
@@ -48,6 +50,8 @@ func newOutbox(f flaws) *outbox {
 		o.limit /= 4
 	case f.has("outbox-of-2-mib"):
 		o.limit *= 2
+	case f.has("outbox-counts-characters"):
+		o.length = utf8.RuneCountInString
 	}
 	o.changed = sync.NewCond(&o.mu)
 	return o
@@ -57,7 +61,7 @@ func newOutbox(f flaws) *outbox {
 func (o *outbox) add(data string, others bool) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.broken || others && o.others+len(data) > o.limit {
+	if o.broken || others && o.others+o.length(data) > o.limit {
 		return false
 	}
 	o.parts = append(o.parts, part{data, others})
@@ -69,7 +73,7 @@ func (o *outbox) add(data string, others bool) bool {
 func (o *outbox) count(p part, sign int) {
 	o.size += sign * len(p.data)
 	if p.others {
-		o.others += sign * len(p.data)
+		o.others += sign * o.length(p.data)
 	}
 }
 
@@ -78,6 +82,13 @@ func (o *outbox) waiting() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.others
+}
+
+// isFull reports whether there is no space for another answer.
+func (o *outbox) isFull() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.size > maxAnswersWaiting
 }
 
 // awaitRoom waits until there is space for another answer.

@@ -35,6 +35,7 @@ var sumFlaws = []flaw{
 	{"sum-plays-on", proto.S3, "sum-game-over", "does not close the connection after game over"},
 	{"sum-ends-late", proto.P15, "sum-ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"sum-closes-at-once", proto.P15, "sum-ends-in-order", "closes a connection without reading data on its way"},
+	{"sum-lingers-impatiently", proto.P15, "sum-ends-in-order", "stops reading after it has ended a connection if nothing comes for 0.3 s"},
 	{"sum-lingers-too-long", proto.P15, "sum-ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 	{"sum-read-timeout-of-5-s", proto.P70, "sum-silence-allowed", "disconnects a client that has sent nothing for five seconds"},
 	{"sum-write-timeout-of-1-s", proto.P71, "sum-write-timeout", "disconnects a client that has read nothing for one second"},
