@@ -23,8 +23,8 @@ var (
 	errElsewhere = fmt.Errorf("%w: run this command there. If none runs, copy both files to a local disk", errHasLog)
 )
 
-// An overlay has its own locks for the files of its upper folder.
-var errBelowOverlay = errors.New("it is in an overlay's upper folder, so a container may use it: run this command there, or stop that container")
+// errBelowOverlay is for a name that passes the locks of an overlay. They do not reach its upper folder.
+var errBelowOverlay = errors.New("it is in an overlay's upper folder, so a container may use it. Run this command there, or stop that container")
 
 // checkMount returns an error if nobody should change a file by this name.
 func checkMount(name string) error {
