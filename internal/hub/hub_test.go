@@ -229,6 +229,24 @@ func BenchmarkUsers(b *testing.B) {
 func follows(a, b []byte) bool { return cap(a) > len(a) && &a[:len(a)+1][len(a)] == &b[0] }
 
 // Rules: P-74
+func TestHolds(t *testing.T) {
+	for _, size := range []int{1, 1024, hub.SpoolSize / 8, 8300, hub.SpoolSize} {
+		var s hub.Spool
+		first := s.Store([]byte("\n"))
+		s.Store(make([]byte, size-1)) // so that some lines would end with the array
+		for range 100 {
+			lines, want := s.Store(make([]byte, size)), hub.SpoolSize
+			if inFirst := &lines[:cap(lines)][cap(lines)-1] == &first[:cap(first)][cap(first)-1]; !inFirst && size > hub.SpoolSize/8 {
+				want = size
+			}
+			if got := hub.Holds(lines); got != want {
+				t.Fatalf("%d bytes hold %d, want %d", size, got, want)
+			}
+		}
+	}
+}
+
+// Rules: P-74
 func TestSpool(t *testing.T) {
 	var s hub.Spool
 	if !follows(s.Store([]byte("one\n")), s.Store([]byte("two\n"))) {

@@ -1,6 +1,9 @@
 package hub
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // SpoolSize is the size of one array of a [Spool], in bytes.
 const SpoolSize = 64 << 10
@@ -13,13 +16,21 @@ type Spool struct{ array []byte }
 // Store returns a copy of lines, behind the earlier ones if there is room. Long ones do not replace
 // an array, because its unused rest counts nowhere.
 func (s *Spool) Store(lines []byte) []byte {
-	if len(lines) > cap(s.array)-len(s.array) {
+	if len(lines) >= cap(s.array)-len(s.array) { // the last byte stays free for Holds
 		if len(lines) > SpoolSize/8 {
-			return bytes.Clone(lines)
+			return slices.Clip(bytes.Clone(lines))
 		}
 		s.array = make([]byte, 0, SpoolSize)
 	}
 	start := len(s.array)
 	s.array = append(s.array, lines...)
 	return s.array[start:]
+}
+
+// Holds returns about how many bytes of memory a result of [Spool.Store] keeps alive.
+func Holds(lines []byte) int {
+	if cap(lines) == len(lines) { // a separate copy
+		return len(lines)
+	}
+	return SpoolSize
 }

@@ -153,7 +153,7 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 		case copies:
 			e.bytes, size = bytes.Clone(e.bytes), len(e.bytes)
 		case !counted[array]:
-			counted[array], size = true, max(len(e.bytes), hub.SpoolSize)
+			counted[array], size = true, hub.Holds(e.bytes)
 		}
 		o.held += size - int(e.own)
 		e.own, e.public = int32(size), false
