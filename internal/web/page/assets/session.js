@@ -63,6 +63,8 @@ export class Session {
   #failedLogins = 0;
   /** The time until which our previous connection may still have our name. Infinity before the next one opens. */
   #reclaimUntil = 0;
+  /** Settles when the first login of this connection has its answer. @type {Promise<unknown>} */
+  #firstLogin = Promise.resolve();
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #loginTimer;
   #chat;
@@ -115,6 +117,7 @@ export class Session {
     const token = this.token && this.#wire.request(`token ${this.token}`);
     const stamp = this.#wire.request("stamp");
     const login = this.wanted && this.#logIn(this.wanted);
+    this.#firstLogin = Promise.allSettled([login]);
     const users = this.loadPeople();
     const help = this.#wire.request("help");
     await Promise.all([token, stamp, login, users, help, this.#catchUp()]);
@@ -277,8 +280,12 @@ export class Session {
     const m = this.#chat.addOwn(c.name, text);
     if (m.text === "") return this.#chat.discard(c, m);
     const leaves = this.link.state === "open";
-    // It would leave under another name than its author expects.
-    if (leaves && this.#isReclaiming) return this.#chat.refuse(c, m, "not sent: you do not have your name back yet");
+    if (leaves && this.#isReclaiming) {
+      await this.#firstLogin;
+      // It would leave under another name than its author expects.
+      if (this.#isReclaiming) return this.#chat.refuse(c, m, "not sent: you do not have your name back yet");
+      m.from = this.#chat.me.name;
+    }
     try {
       const { line } = await this.#wire.request(c.name ? `privmsg ${c.name} ${m.text}` : `msg ${m.text}`);
       if (line.kind !== "msgok") return this.#refused(c, m, line);

@@ -277,12 +277,25 @@ for (const [outcome, wait] of [
     }
     mock.timers.tick(1000);
     session.send(chat.room, "hi");
+    await settle();
     assert.deepEqual([states(), socket.sent.at(-1)], [["refused", "refused", "refused"], "login alice"]);
     await wait();
     session.resend(chat.room, chat.room.messages[2]);
     assert.equal(socket.sent.at(-1), "msg hi");
   });
 }
+
+test("a message right after a reconnect leaves as soon as the name is back", async () => {
+  await greet(["history 0"]);
+  session.logIn("alice");
+  await socket.receive("loginok", "users alice");
+  socket.close();
+  session.wake();
+  socket.open();
+  session.send(chat.room, "hi");
+  await socket.receive("modeok", "loginok");
+  assert.deepEqual([states(), socket.sent.at(-1), chat.room.messages[0].from], [["waiting"], "msg hi", "alice"]);
+});
 
 test("a message that is refused for spam can be sent again", async () => {
   await greet(["history 0"]);
