@@ -278,6 +278,10 @@ func TestExportToAnotherMount(t *testing.T) {
 
 // The lock of a server in a container does not reach the folder in which the host sees its files.
 func TestBelowAnOverlay(t *testing.T) {
+	const probe = `mount -t tmpfs none "$0" && cd "$0" && mkdir l u w m && mount -t overlay -o lowerdir=l,upperdir=u,workdir=w none m`
+	if out, err := exec.CommandContext(t.Context(), "unshare", "-rm", "sh", "-c", probe, t.TempDir()).CombinedOutput(); err != nil {
+		t.Skipf("NOT RUN: it needs an overlay in a mount namespace: %v: %s", err, out)
+	}
 	onSmallDisk(t, func(t *testing.T, file string) {
 		in := func(names ...string) string { return filepath.Join(filepath.Dir(file), filepath.Join(names...)) }
 		for _, folder := range []string{"lower", "upper 1", "upper 12", "work", "merged"} {
