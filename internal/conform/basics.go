@@ -204,7 +204,7 @@ func (p *Peer) LingersInSilence(asked time.Time) (wrong string) {
 	p.t.Pause(silence - time.Since(asked))
 	for range 3 { // the first byte to a closed socket only provokes the reset
 		if !p.TrySend("x\n") && time.Since(asked) < Lingering {
-			return "it closed the socket early, because nothing was sent after EOF"
+			return "it closed the socket early while nothing was sent; a relay such as socat does that too, unless it has -t 2"
 		}
 		p.t.Pause(Gap)
 	}

@@ -52,7 +52,7 @@ var numbers = []*conform.Check{
 		ID: "longest-line-anywhere", Rule: proto.P8, Also: []proto.Rule{proto.P53}, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "A private message may have 16,384 bytes too, and an inbox stores all of them",
 		Hint:       "Limit a line in one place, where you read it. The sender's name makes the line that you store longer than that.",
-		Needs:      []string{"line-too-long", "inbox-own", "privmsg-to-oneself"},
+		Needs:      []string{"line-too-long", "inbox-own", "privmsg-to-oneself", "msg-sender-name"},
 		TestServer: longestLineAnywhere,
 	},
 	{
@@ -185,8 +185,10 @@ func longestLineAnywhere(t *conform.ServerT) {
 	line := alice.start + t.Text(longText(t, limit-len(alice.start+t.Text(""))))
 	alice.Send(line)
 	alice.Expect(msgok)
-	if got := read(t, alice.Peer); !slices.Equal(got, []string{line}) {
-		t.Fail(conform.WrongLine, fmt.Sprintf("the message of %d bytes in alice's inbox", limit), "it was missing or changed")
+	bob, text := member(t, "bob"), t.Text(longText(t, limit-len("msg "+t.Text(""))))
+	publish(t, bob, text)
+	if got := read(t, alice.Peer); !slices.Equal(got, []string{line, "msg " + bob.Name + " " + text}) {
+		t.Fail(conform.WrongLine, fmt.Sprintf("both messages of %d bytes in alice's inbox", limit), "one was missing or changed")
 	}
 }
 

@@ -249,7 +249,7 @@ func (c *chat) store(m *member, line string) {
 	case c.has("inbox-drops-only-one") && len(m.inbox.lines) > 0:
 		maxBytes = max(maxBytes, m.inbox.bytes+len(line)-len(m.inbox.lines[0]))
 	case c.has("inbox-cuts-lines"):
-		line = line[:min(len(line), 8<<10)]
+		line = line[:min(len(line), 16<<10)]
 	}
 	if c.has("one-inbox-for-all") {
 		for _, other := range c.members {

@@ -13,7 +13,7 @@ var chatFlaws = []flaw{
 	{"counts-characters", proto.P8, "line-too-long", "limits the characters of a line instead of its bytes"},
 	{"counts-no-cr", proto.P8, "line-too-long", "removes the CR before it measures a line"},
 	{"private-of-8-kib", proto.P8, "longest-line-anywhere", "refuses a private message of more than 8 KiB"},
-	{"inbox-cuts-lines", proto.P8, "longest-line-anywhere", "stores only 8 KiB of a message in the inbox"},
+	{"inbox-cuts-lines", proto.P8, "longest-line-anywhere", "stores only 16,384 bytes of a line in the inbox, although the sender's name makes it longer"},
 	{"buffer-of-100", proto.P8, "long-line-1000", "stores 100 bytes of a line and drops the rest"},
 	{"buffer-of-1000", proto.P8, "long-line-4000", "stores 1,000 bytes of a line and drops the rest"},
 	{"runs-the-unfinished-line", proto.P7, "unfinished-line", "runs an incomplete line at EOF"},
