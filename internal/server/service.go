@@ -260,7 +260,7 @@ func (s *Server) logs(v *visit) bool {
 func (s *Server) refuse(svc *service, remote netip.AddrPort, at place, why refusal) loop.Peer {
 	s.tellRefusal(svc, remote, why.limit)
 	s.open.Add(1)
-	r := &refused{server: s, place: at}
+	r := &refused{server: s, place: at, until: s.loop.Now().Add(refusalTime)}
 	r.Init(s.loop.Now(), &svc.opts.Limits, r)
 	r.Reply(why.line)
 	if r.part() {

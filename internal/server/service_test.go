@@ -2,7 +2,11 @@ package server
 
 import (
 	"net"
+	"net/netip"
 	"testing"
+	"time"
+
+	"parley/internal/session"
 )
 
 // If connections met the gate only in their goroutines, a burst could take all descriptors first.
@@ -33,4 +37,28 @@ func TestGateComesBeforeTheNextAccept(t *testing.T) {
 			t.Fatalf("%d connections are refused, want %d", got, want)
 		}
 	}
+}
+
+// A browser can fill the kernel's buffer before it asks for a WebSocket, and then read very slowly. A stop
+// waits for its refusal.
+//
+// Rules: P-72, P-73
+func TestRefusalEnds(t *testing.T) {
+	opts := Defaults()
+	opts.Listen, opts.Sum, opts.Web = "127.0.0.1:0", Off, "127.0.0.1:0"
+	s, err := Listen(opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	s.loop.Do(func() {
+		at, began := place{gate: s.gate, limit: total}, s.loop.Now()
+		p := s.refuse(s.services[1], netip.AddrPort{}, at, at.refusal())
+		defer p.Closed()
+		p.Wrote(began, 0)
+		due := p.Deadline()
+		if p.Timeout(due); due.Sub(began) != 3*time.Second || p.State() != session.Gone || !p.Deadline().IsZero() {
+			t.Errorf("after %v, its state is %v", due.Sub(began), p.State())
+		}
+	})
 }

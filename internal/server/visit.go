@@ -123,6 +123,25 @@ type refused struct {
 	session.Life
 	place
 	server *Server
+	until  time.Time
+}
+
+// refusalTime ends a refusal, however slowly its peer reads. Neither a stop nor a ban would reach it (P-73).
+const refusalTime = 3 * time.Second
+
+// Deadline implements [loop.Peer].
+func (r *refused) Deadline() time.Time {
+	if at := r.Life.Deadline(); r.State() == session.Gone || !at.IsZero() && at.Before(r.until) {
+		return at
+	}
+	return r.until
+}
+
+// Timeout implements [loop.Peer].
+func (r *refused) Timeout(now time.Time) {
+	if r.Life.Timeout(now); r.State() != session.Gone && !now.Before(r.until) {
+		r.Kill(session.SlowReader)
+	}
 }
 
 func (*refused) Handle(time.Time, []byte, error) bool { return true }
