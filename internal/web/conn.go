@@ -114,7 +114,7 @@ func (c *conn) hand(piece []byte) {
 	for len(c.ahead) >= maxAhead && !c.noRead {
 		c.changed.Wait()
 	}
-	if !c.noRead {
+	if !c.noRead && c.ended == nil {
 		c.ahead = append(c.ahead, piece...)
 		c.changed.Broadcast()
 	}
@@ -173,7 +173,10 @@ func (c *conn) answer(op byte, payload []byte) {
 		defer func() { <-c.sending }()
 		if !c.out.pending() && !c.silent() { // otherwise the next frame includes it
 			c.out.fill(c.control, nil)
-			_, _ = c.send() // the session's next write, or the reader, gets the error
+			// The reader gets any other error too. After a timeout, TLS can send nothing more (P-71c).
+			if _, err := c.send(); errors.Is(err, os.ErrDeadlineExceeded) && !c.silent() {
+				c.end(err)
+			}
 		}
 	})
 }
@@ -257,6 +260,9 @@ func (c *conn) abort() {
 func (c *conn) end(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.ended != nil {
+		return
+	}
 	if errors.As(err, &c.said) && c.said.polite || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = io.EOF
 	}

@@ -1,10 +1,12 @@
 package web
 
 import (
+	"bufio"
 	"crypto/tls"
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"testing"
@@ -23,6 +25,8 @@ func (s *stingy) Write([]byte) (int, error) {
 	return 3, os.ErrDeadlineExceeded
 }
 
+func (*stingy) SetWriteDeadline(time.Time) error { return nil }
+
 // A browser that has taken a part of a frame has no more time than others.
 //
 // Rules: P-71
@@ -31,6 +35,47 @@ func TestTimeoutInAFrame(t *testing.T) {
 	if _, err := newConn(nc, nil, 0).Write([]byte("a line\n")); !errors.Is(err, os.ErrDeadlineExceeded) || nc.writes != 1 {
 		t.Errorf("%v, after %d times the time", err, nc.writes)
 	}
+}
+
+// A browser that does not take a pong is gone, although no line waits for it.
+//
+// Rules: P-71
+func TestTimeoutInAPong(t *testing.T) {
+	c, ended := newConn(new(stingy), nil, 0), false
+	c.OnEnd(func() { ended = true })
+	c.answer(opPong, []byte("hello"))
+	if c.flush.Wait(); !ended {
+		t.Fatal("the session does not learn of it")
+	}
+	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("it reads %v", err)
+	}
+}
+
+// hijackable answers a request over a connection.
+type hijackable struct {
+	http.ResponseWriter
+	nc net.Conn
+}
+
+func (h hijackable) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	return h.nc, bufio.NewReadWriter(bufio.NewReader(h.nc), nil), nil
+}
+
+// A browser cannot hold its place by leaving the answer to its request unread.
+func TestUnreadAccept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		browser, nc := net.Pipe()
+		defer time.AfterFunc(time.Hour, func() { _ = browser.Close() }).Stop()
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ws", nil)
+		r.Header = http.Header{
+			"Connection": {"Upgrade"}, "Upgrade": {"websocket"}, "Sec-Websocket-Version": {"13"}, "Sec-Websocket-Key": {"AAAAAAAAAAAAAAAAAAAAAA=="},
+		}
+		began := time.Now()
+		if _, _, ok := upgrade(hijackable{httptest.NewRecorder(), nc}, r); ok || time.Since(began) != 30*time.Second {
+			t.Errorf("upgraded: %v, after %v", ok, time.Since(began))
+		}
+	})
 }
 
 // A proxy takes all output at once, so only time and pongs show how much a browser has read.

@@ -6,10 +6,14 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 )
 
 // subprotocol is chosen if it is offered (P-90).
 const subprotocol = "parley.v1"
+
+// acceptWithin limits the time for our answer, as for any page. Hijack lifts the server's deadline.
+const acceptWithin = 30 * time.Second
 
 // upgrade turns the connection of a request into a WebSocket (RFC 6455, 4.2). It
 // returns the connection and the bytes that have already arrived after the request.
@@ -40,11 +44,13 @@ func upgrade(w http.ResponseWriter, r *http.Request) (nc net.Conn, early []byte,
 		http.Error(w, "this connection cannot become a WebSocket", http.StatusNotImplemented)
 		return nil, nil, false
 	}
-	early, _ = buffered.Peek(buffered.Reader.Buffered()) // never fails: they are buffered
+	early, _ = buffered.Peek(buffered.Reader.Buffered())  // never fails: they are buffered
+	_ = nc.SetWriteDeadline(time.Now().Add(acceptWithin)) // an error shows at the write
 	if _, err := nc.Write(appendAccept(nil, r)); err != nil {
 		_ = nc.Close()
 		return nil, nil, false
 	}
+	_ = nc.SetWriteDeadline(time.Time{})
 	return nc, append([]byte(nil), early...), true
 }
 
