@@ -69,7 +69,7 @@ func runMenu(ctx context.Context, w world, opts menu.Options) error {
 		return err
 	}
 	defer editor.Close()
-	opts.Discard, opts.Keys = editor.Discard, editor.Keys
+	opts.Discard, opts.Keys, opts.Busy = editor.Discard, editor.Keys, editor.Busy
 	if err = menu.Run(ctx, editor, editor, opts); ctx.Err() != nil {
 		return exitError{code: exitInterrupted}
 	}

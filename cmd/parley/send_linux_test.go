@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"io"
+	"net"
 	"os/exec"
 	"strings"
 	"testing"
@@ -17,10 +18,12 @@ import (
 func TestCommandsLeaveNoPaste(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)
+	sums := serveOneSum(t)
 	for _, c := range []struct{ args, first, says string }{
 		{"send ann@" + address + " --private nobody", "try this:", "incorrect recipient; 1000 further lines"},
 		{"chat bob@" + address, "\xff\xfeh", "UTF-16"},
 		{"sum 127.0.0.1:1", "2+3", "connect"},
+		{"sum " + sums, "2+3\ngame over", "5"},
 	} {
 		keyboard, stdin, err := drive.OpenTerminal()
 		if err != nil {
@@ -40,6 +43,26 @@ func TestCommandsLeaveNoPaste(t *testing.T) {
 		stdin.Close()
 		keyboard.Close()
 	}
+}
+
+// serveOneSum returns the address of a server that answers 5, and closes after the next line.
+func serveOneSum(t *testing.T) string {
+	t.Helper()
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { ln.Close() })
+	go func() {
+		if conn, err := ln.Accept(); err == nil {
+			defer conn.Close()
+			lines := bufio.NewScanner(conn)
+			lines.Scan()
+			io.WriteString(conn, "5\n")
+			lines.Scan()
+		}
+	}()
+	return ln.Addr().String()
 }
 
 // On a busy machine, our own reader may start late. That is no end of the paste.

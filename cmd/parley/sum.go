@@ -36,7 +36,7 @@ Without a SUM it reads them from standard input, one per line.`,
 			switch {
 			case !demo:
 				err := warmup.Run(cmd.Context(), w.in, w.out, opts)
-				if err != nil && len(args) == 0 {
+				if len(args) == 0 { // an error or game over may have left a part of a paste
 					leaveNoPaste(cmd.Context(), w.in)
 				}
 				return sumError(err)

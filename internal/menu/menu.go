@@ -51,6 +51,9 @@ type Options struct {
 	// paste whose second line is not complete yet.
 	Keys func() (all, ended int64)
 
+	// Busy, if not nil, reports whether an editor still works on keys that have arrived.
+	Busy func() bool
+
 	// Dial connects to the server. Default [client.Dial].
 	Dial func(context.Context, string, *client.Options) (*client.Client, error)
 }
@@ -60,6 +63,9 @@ func (o Options) orDefaults() Options {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Keys == nil {
 		o.Keys = func() (all, ended int64) { return 0, 0 }
+	}
+	if o.Busy == nil {
+		o.Busy = func() bool { return false }
 	}
 	if o.Dial == nil {
 		o.Dial = client.Dial
@@ -221,7 +227,7 @@ func (m *menu) passOver(ctx context.Context) (lines int) {
 	if m.opts.Discard == nil {
 		return 0
 	}
-	lines = m.keys.burst(ctx, m.opts.Keys)
+	lines = m.keys.burst(ctx, m.opts.Keys, m.opts.Busy)
 	m.opts.Discard()
 	return lines
 }

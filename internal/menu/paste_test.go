@@ -18,6 +18,7 @@ type typist struct {
 	keys *io.PipeWriter
 
 	slow, ended atomic.Int64 // keys that have arrived one by one: in all, and up to the last line
+	busy        atomic.Bool
 
 	mu   sync.Mutex
 	rest string // an unfinished line
@@ -34,7 +35,8 @@ func (p *typist) swap(rest string) (was string) {
 func (p *typist) count() (all, ended int64) { return p.slow.Load(), p.ended.Load() }
 
 // stall before a line delays it, as a lost packet does. After drip, its keys arrive one by one.
-const stall, drip = "…", "·"
+// After lag, it has arrived, but the editor needs seconds for it.
+const stall, drip, lag = "…", "·", "~"
 
 func (p *typist) types(parts ...string) {
 	for _, part := range parts {
@@ -43,6 +45,11 @@ func (p *typist) types(parts ...string) {
 			line, late := strings.CutPrefix(line, stall)
 			if late {
 				time.Sleep(300 * time.Millisecond) //nolint:forbidigo // in a bubble
+			}
+			if line, late = strings.CutPrefix(line, lag); late {
+				p.busy.Store(true)
+				time.Sleep(2010 * time.Millisecond) //nolint:forbidigo // in a bubble
+				p.busy.Store(false)
 			}
 			if line, late = strings.CutPrefix(line, drip); late {
 				for _, key := range line {
@@ -76,6 +83,7 @@ func TestPaste(t *testing.T) {
 	}{
 		"message":          {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n9\nthree\n", "8\n"}, "Not sent: several lines"},
 		"slow network":     {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\ntwo\n" + stall + "9\n", "8\n"}, "Your choice: ha"},
+		"slow terminal":    {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + lag + "9\n", "8\n"}, "Not sent: several lines"},
 		"key by key":       {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter 9\n", "8\n"}, "Not sent: several lines"},
 		"stall in a line":  {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter" + stall + " 9\n", "8\n"}, "Not sent: several lines"},
 		"name":             {hello, []string{"1\n", "3\n", "bob\n9\n"}, "Not sent: several lines"},
@@ -100,7 +108,7 @@ func TestPaste(t *testing.T) {
 				person := &typist{keys: keys}
 				go person.types(append(test.typed, "9\nls")...) // the shell must not get the rest
 				screen := &buffer{}
-				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }, Keys: person.count}
+				opts := menu.Options{Dial: p.dial, Discard: func() { person.swap("") }, Keys: person.count, Busy: person.busy.Load}
 				if err := menu.Run(t.Context(), in, screen, opts); err != nil {
 					t.Error(err)
 				}

@@ -71,8 +71,8 @@ const (
 )
 
 // burst discards lines while they arrive faster than a person types. It returns their
-// number. keys is [Options.Keys].
-func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64)) (lines int) {
+// number. keys and busy are those of [Options].
+func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), busy func() bool) (lines int) {
 	_, before := keys()
 	for gap := burstGap; ; gap = burstStall {
 		select {
@@ -86,8 +86,8 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64)) (l
 			before, _ = keys()
 		case <-time.After(gap):
 			all, _ := keys()
-			pastes := all-before > int64(gap/burstGap) // a line is arriving in pieces
-			if len(k.coming) == 0 && !pastes {         // on a busy machine, both cases can be ready
+			pastes := all-before > int64(gap/burstGap)    // a line is arriving in pieces
+			if !pastes && !busy() && len(k.coming) == 0 { // on a busy machine, both cases can be ready
 				return lines
 			}
 			before = all

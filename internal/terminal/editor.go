@@ -14,8 +14,9 @@ import (
 const typeAhead = 4096
 
 // usualKeys translates Home and End of tmux, screen, rxvt and mosh. The editor would type the letter
-// after ESC O.
-var usualKeys = strings.NewReplacer("\x1b[1~", "\x1b[H", "\x1b[4~", "\x1b[F", "\x1b[7~", "\x1b[H", "\x1b[8~", "\x1b[F", "\x1bO", "\x1b[")
+// after ESC O. No key may become the mark of a paste, which the editor reports as an error.
+var usualKeys = strings.NewReplacer("\x1bO200~", "",
+	"\x1b[1~", "\x1b[H", "\x1b[4~", "\x1b[F", "\x1b[7~", "\x1b[H", "\x1b[8~", "\x1b[F", "\x1bO", "\x1b[")
 
 // Editor edits lines instead of the kernel, for a program that only reads and writes. A paste
 // becomes a part of the line, with spaces for its line breaks (decision 37).
@@ -32,15 +33,23 @@ type Editor struct {
 type queue struct {
 	keys   chan entry
 	unread strings.Reader
+	taken  int64        // the number of the key that the editor works on
+	done   atomic.Int64 // and of the last one that it has finished
 }
 
 type entry struct {
-	key string
-	err error
+	key    string
+	err    error
+	number int64 // among the user's keys, or 0
 }
 
 func (q *queue) Read(b []byte) (int, error) {
-	return refill(&q.unread, func() (string, error) { e := <-q.keys; return e.key, e.err }, b)
+	return refill(&q.unread, func() (string, error) {
+		q.done.Store(q.taken)
+		e := <-q.keys
+		q.taken = max(q.taken, e.number)
+		return e.key, e.err
+	}, b)
 }
 
 // Edit takes over a terminal until [Raw.Close], and calls interrupt for Ctrl+C. A read of in
@@ -60,17 +69,21 @@ func newEditor(mode *Raw, in io.Reader, out io.Writer, interrupt func()) *Editor
 		io.Writer
 	}{&e.typed, out}, "")
 	_ = e.lines.SetSize(math.MaxInt32, 1) // the terminal wraps lines, because only it knows the column
-	go e.listen(NewKeys(in, OneLine), interrupt)
+	go e.listen(&lookahead{in: in}, interrupt)
 	return e
 }
 
 // listen reads all the time, so Ctrl+C and Ctrl+Z also work while the program is busy.
-func (e *Editor) listen(keys *Keys, interrupt func()) {
+func (e *Editor) listen(in *lookahead, interrupt func()) {
+	keys := unmarked{Keys: NewKeys(in, OneLine), ahead: in}
 	var key string
 	for err := error(nil); err == nil; {
-		previous := key
-		switch key, err = keys.next(); {
-		case (key == ctrlC || key == ctrlD || key == ctrlZ) && keys.in.Buffered() > 0:
+		previous, gap := key, PasteGap
+		if keys.in.Buffered() > 0 { // the key has come with others
+			gap = PasteStall
+		}
+		switch key, err = keys.Keys.next(); {
+		case (key == ctrlC || key == ctrlD || key == ctrlZ) && keys.arrives(gap):
 			// This is a paste without marks. If the program left the terminal, the shell would run the rest.
 		case key == ctrlC:
 			interrupt()
@@ -79,10 +92,11 @@ func (e *Editor) listen(keys *Keys, interrupt func()) {
 			_, _ = e.Write(nil) // draws the unfinished line again; the next read reports a lost terminal
 		case previous == "\r" && key == "\n": // CR LF is one Enter
 		default:
-			if n := e.keys.Add(1); key == "\r" || key == "\n" {
+			n := e.keys.Add(1)
+			if key == "\r" || key == "\n" {
 				e.ended.Store(n)
 			}
-			e.typed.keys <- entry{usualKeys.Replace(key), err}
+			e.typed.keys <- entry{usualKeys.Replace(key), err, n}
 		}
 	}
 }
@@ -100,6 +114,10 @@ func (e *Editor) Write(b []byte) (int, error) { return e.lines.Write(b) }
 
 // Keys returns how many keys have arrived: in all, and up to the last Enter.
 func (e *Editor) Keys() (all, ended int64) { return e.keys.Load(), e.ended.Load() }
+
+// Busy reports whether keys have arrived that are still on their way into a line. On a slow terminal,
+// that can take seconds. Only a waiting Read ends it.
+func (e *Editor) Busy() bool { return e.typed.done.Load() < e.keys.Load() }
 
 // Discard erases the unfinished line.
 func (e *Editor) Discard() {

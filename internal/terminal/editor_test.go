@@ -4,6 +4,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 )
 
 func TestHomeAndEnd(t *testing.T) {
@@ -21,12 +22,33 @@ func TestHomeAndEnd(t *testing.T) {
 }
 
 func TestPastedKeysDoNotLeaveTheTerminal(t *testing.T) {
-	for _, key := range []string{ctrlC, ctrlD, ctrlZ} {
-		interrupted := false
-		pasted := strings.NewReader("one\r" + key + "\rthree\r")
-		got, err := io.ReadAll(newEditor(nil, pasted, io.Discard, func() { interrupted = true })) // Suspend would panic
-		if string(got) != "one\n\nthree\n" || err != nil || interrupted {
-			t.Errorf("%q: got %q, %v; interrupted: %v", key, got, err, interrupted)
-		}
+	for _, key := range []string{ctrlC, ctrlD, ctrlZ, "\x1bO200~"} {
+		synctest.Test(t, func(t *testing.T) {
+			interrupted := false
+			pasted := io.MultiReader(strings.NewReader("one\r"+key), strings.NewReader("\rthree\r"))  // a read ends behind the key
+			got, err := io.ReadAll(newEditor(nil, pasted, io.Discard, func() { interrupted = true })) // Suspend would panic
+			if string(got) != "one\n\nthree\n" || err != nil || interrupted {
+				t.Errorf("%q: got %q, %v; interrupted: %v", key, got, err, interrupted)
+			}
+		})
 	}
+}
+
+func TestBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, keys := io.Pipe()
+		defer keys.Close()
+		screen, out := io.Pipe()
+		defer screen.Close()
+		e := newEditor(nil, in, out, nil)
+		go func() { _, _ = io.Copy(io.Discard, e) }()
+		_, _ = io.WriteString(keys, "a")
+		if synctest.Wait(); !e.Busy() {
+			t.Error("it is not busy, although the terminal has not taken the echo")
+		}
+		go func() { _, _ = io.Copy(io.Discard, screen) }()
+		if synctest.Wait(); e.Busy() {
+			t.Error("it is still busy")
+		}
+	})
 }

@@ -139,7 +139,7 @@ func (l *lookahead) next() chan entry {
 		go func() {
 			b := make([]byte, typeAhead)
 			n, err := io.ReadAtLeast(l.in, b, 1)
-			coming <- entry{string(b[:n]), err}
+			coming <- entry{key: string(b[:n]), err: err}
 		}()
 	}
 	return l.coming

@@ -28,6 +28,9 @@ type correction tea.KeyPressMsg
 
 var corrects = regexp.MustCompile(`(backspace|left)$|^(home|alt\+b|ctrl\+[abhuw])$`)
 
+// leaves matches the keys that can end or suspend the program.
+var leaves = regexp.MustCompile(`^ctrl\+[cdz]$`)
+
 var (
 	enterKey  = tea.KeyPressMsg{Code: tea.KeyEnter}
 	lineBreak = tea.KeyPressMsg{Code: 'j', Mod: tea.ModCtrl}
@@ -60,6 +63,11 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	u.last = now
 	switch {
 	case held && name == lineBreak.String(): // CR LF is one Enter
+		return nil
+	case fast && now.Before(u.until) && leaves.MatchString(name): // the shell would run the rest of the paste
+		if name == "ctrl+c" { // a user who has typed ahead wants to erase
+			return u.pass(correction{Code: 'u', Mod: tea.ModCtrl})
+		}
 		return nil
 	case key.Text == "" && fast && now.Before(u.until) && corrects.MatchString(name):
 		return u.pass(correction(key))

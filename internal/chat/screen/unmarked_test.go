@@ -83,3 +83,19 @@ func TestLongInput(t *testing.T) {
 		m.shows(t, `› …b+\n`)
 	}
 }
+
+func TestPastedKeysDoNotLeave(t *testing.T) {
+	m, now := online(80, 24), time.Now()
+	u := &unmarked{Model: m}
+	for _, key := range []tea.KeyPressMsg{{Code: 'a', Text: "a"}, enterKey, {Code: 'b', Text: "b"}} {
+		u.press(key, now)
+	}
+	for _, letter := range "zccd" {
+		if cmd := u.press(tea.KeyPressMsg{Code: letter, Mod: tea.ModCtrl}, now); cmd != nil || m.Done() {
+			t.Errorf("Ctrl+%c leaves the terminal", letter)
+		}
+	}
+	if got := m.tab().input.text(); got != "a\r" {
+		t.Errorf("the input is %q", got)
+	}
+}
