@@ -149,9 +149,7 @@ func (t *ClientT) await(within time.Duration, holds func() bool) bool {
 		return t.rig.IsFull() || holds()
 	})
 	t.failIfEndless(t.rig.IsFull())
-	if !held {
-		t.stopIfInterrupted()
-	}
+	t.stopIfInterrupted() // that kills the program, which must not count as its end
 	return held
 }
 

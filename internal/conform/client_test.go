@@ -116,6 +116,24 @@ func TestKindsOfFailureOfClients(t *testing.T) {
 	}
 }
 
+// An interruption kills the program. That is not its crash.
+func TestInterruptedClient(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	c := &conform.Check{ID: "client", Rule: "P-1", Target: conform.Client, Step: 1, Title: "client", TestClient: func(t *conform.ClientT) {
+		t.StartProgram()
+		t.Await(time.Minute, func() bool { cancel(); return true })
+		t.Fail(conform.Crashed, "to continue", "it has ended")
+	}}
+	programs := scripted(func(p *scriptedProgram) { menu(p, nil) })
+	report, err := conform.Run(ctx, conform.Client, []*conform.Check{c}, conform.Options{Programs: programs})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := report.Results[0]; r.Status != conform.Skipped {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 func runClient(t *testing.T, programs rig.Programs, check func(*conform.ClientT)) conform.Result {
 	t.Helper()
 	c := &conform.Check{ID: "client", Rule: "P-1", Target: conform.Client, Step: 1, Title: "client", TestClient: check}
