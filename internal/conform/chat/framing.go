@@ -320,5 +320,8 @@ func lineTooLong(t *conform.ServerT) {
 	t.Note("This line is one byte too long as well: æ has two bytes, and the CR counts.")
 	alice.Send("msg æ" + longText(t, limit-len("msg æ")) + "\r")
 	alice.ExpectLine("cmderr line too long")
+	t.Note("So does a space at the end, although the server trims it later.")
+	alice.Send("msg " + text + " ")
+	alice.ExpectLine("cmderr line too long")
 	quiet(t, alice, bob)
 }

@@ -110,15 +110,18 @@ func longMessage(t *conform.ServerT, number int) string {
 	return fmt.Sprintf("line %d,%s", number, strings.Repeat(token, (floodLine-20)/len(token)))
 }
 
-// wideMessage is a longMessage with about three times as many bytes as characters.
-func wideMessage(t *conform.ServerT, number int) string {
-	return fmt.Sprintf("line %d,%s", number, t.Text(strings.Repeat("€", (floodLine-40)/len("€"))))
+// tenLong returns the texts of one speaker in a flood.
+func tenLong(t *conform.ServerT, speaker int) (texts []string) {
+	for i := range 10 {
+		texts = append(texts, longMessage(t, speaker*10+i+1))
+	}
+	return texts
 }
 
-// talk connects speakers one after the other. Each publishes ten long messages, which
+// talk connects speakers one after the other. Each publishes its texts, which
 // must reach the listener, although another client does not read. late describes a line
 // that came later than P-71 allows.
-func talk(t *conform.ServerT, speakers iter.Seq[int], message func(*conform.ServerT, int) string, listener, unread *conform.Peer) (sent []string, late string) {
+func talk(t *conform.ServerT, speakers iter.Seq[int], texts func(*conform.ServerT, int) []string, listener, unread *conform.Peer) (sent []string, late string) {
 	expect := func(p *conform.Peer, want conform.Want, since time.Duration) {
 		want.WhyNone = func(string) string {
 			t.Note("Nothing comes. The client that does not read disconnects.")
@@ -133,8 +136,7 @@ func talk(t *conform.ServerT, speakers iter.Seq[int], message func(*conform.Serv
 		speaker := t.Dial(fmt.Sprintf("speaker%d", i+1))
 		speaker.PassOver(isMessage)
 		var lines []string
-		for j := range 10 {
-			text := message(t, i*10+j+1)
+		for _, text := range texts(t, i) {
 			sent = append(sent, text)
 			lines = append(lines, "msg "+text)
 		}
@@ -220,7 +222,7 @@ func talkPastSilent(t *conform.ServerT, listener *conform.Peer) *conform.Peer {
 	failIfLate(t, t.InTime(func(attempt int) string {
 		silent = unread(t, fmt.Sprintf("silent%d", attempt), readsLittle, listener)
 		silent.Send("login " + silent.Name)
-		_, late := talk(t, t.AllOf(floodSpeakers, "speakers"), longMessage, listener, silent)
+		_, late := talk(t, t.AllOf(floodSpeakers, "speakers"), tenLong, listener, silent)
 		return late
 	}))
 	settled(listener)
@@ -253,7 +255,7 @@ func lateReaderLosesNothing(t *conform.ServerT) {
 	var reader *conform.Peer
 	failIfLate(t, t.InTime(func(attempt int) (late string) {
 		reader = unread(t, fmt.Sprintf("late%d", attempt), nil, alice)
-		sent, late = talk(t, t.UpTo(speakers, "speakers"), longMessage, alice, reader)
+		sent, late = talk(t, t.UpTo(speakers, "speakers"), tenLong, alice, reader)
 		if late != "" {
 			reader.Close()
 		}

@@ -35,6 +35,13 @@ var numbers = []*conform.Check{
 		TestServer: memberInTime,
 	},
 	{
+		ID: "silent-owns-its-name", Rule: proto.P12, Also: []proto.Rule{proto.P24, proto.P52}, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
+		Title:      "A silent client gets private messages, and nobody can take its name",
+		Hint:       "Use one collection for the list of users and for finding a name.",
+		Needs:      []string{"member-in-time", "privmsg-to-anonymous", "name-taken"},
+		TestServer: silentOwnsItsName,
+	},
+	{
 		ID: "ends-in-order", Rule: proto.P15, Phase: conform.Alone, Step: answersFrom, Points: 1, Strict: true, Access: conform.WithoutToken,
 		Title:      "The server half-closes right after the last line, keeps reading for one second, then closes the socket",
 		Hint:       "Half-close as soon as the last line is written. Read and ignore everything for one second, then close the socket.",
@@ -87,7 +94,7 @@ var numbers = []*conform.Check{
 		ID: "outbox-limit", Rule: proto.P71, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "A client is disconnected when about 1 MiB of messages waits for it, unless the server refuses private ones",
 		Hint:       "Count the bytes of the public and private messages in each client's queue, not their number. A timeout alone does not limit them.",
-		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient", "text-letters", "cut-character"},
+		Needs:      []string{"silent-reader-disconnected", "users-gone-after-close", "privmsg-delivered", "privmsg-only-recipient", "text-letters", "cut-character", "line-too-long"},
 		TestServer: outboxLimit,
 	},
 	{
@@ -103,12 +110,27 @@ var numbers = []*conform.Check{
 const joining = 100 * time.Millisecond
 
 func memberInTime(t *conform.ServerT) {
-	const inARow = 3 // one alone may connect just before the server looks for new clients
+	const inARow = 3    // one alone may connect just before the server looks for new clients
+	const together = 20 // a pause in the loop that accepts shows only among several
 	peers := room(t, "alice", "carol")
 	t.Note("Bob connects and sends nothing. After %v, alice publishes a message: he must get it, be counted, and be in the list.", joining)
 	late := t.InTime(func(attempt int) (late string) {
-		for i := 1; i <= inARow && late == ""; i++ {
-			late = joinsLate(t, peers[0], peers[1], t.Dial(fmt.Sprintf("bob%d%d", attempt, i)))
+		for i := 1; i <= inARow; i++ {
+			if late = joinsLate(t, peers[0], peers[1], t.Dial(fmt.Sprintf("bob%d%d", attempt, i))); late != "" {
+				return late
+			}
+		}
+		t.Note("Now %d others connect just before him.", together)
+		var others []*conform.Peer
+		for i := range together {
+			p := t.Dial(fmt.Sprintf("other%d%02d", attempt, i+1))
+			p.Ignore()
+			p.Hide()
+			others = append(others, p)
+		}
+		late = joinsLate(t, peers[0], peers[1], t.Dial(fmt.Sprintf("bob%d%d", attempt, inARow+1)))
+		for _, p := range others {
+			p.Leave()
 		}
 		return late
 	})
@@ -141,6 +163,32 @@ func joinsLate(t *conform.ServerT, alice, carol, bob *conform.Peer) string {
 		return fmt.Sprintf("alice's `msgok %d` did not count bob; his own message got `msgok %d`", whileSilent, afterwards)
 	}
 	return ""
+}
+
+func silentOwnsItsName(t *conform.ServerT) {
+	alice := member(t, "alice")
+	late := t.InTime(func(attempt int) string {
+		before := namesAsked(alice)
+		t.Dial(fmt.Sprint("bob", attempt)).Ignore()
+		t.Let(joining)
+		given := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) })
+		if len(given) != 1 {
+			t.Remark("`users` did not show which name the silent client has")
+			return ""
+		}
+		alice.Send(privmsg(given[0], t.Text("hi")))
+		if got := answer(t, alice); !msgok.Is(got) {
+			return "a private message to him got " + conform.Quote(got+"\n")
+		}
+		alice.Send("login " + given[0])
+		if got := answer(t, alice); got == "loginok" {
+			return "alice could take his name"
+		}
+		return ""
+	})
+	if late != "" {
+		t.Fail(conform.WrongLine, fmt.Sprintf("the silent bob to own his name %v after connecting", joining), "%s", late)
+	}
 }
 
 func endsInOrder(t *conform.ServerT) {
@@ -302,194 +350,4 @@ func newest(t *conform.ServerT, p *conform.Peer, want []string) (all []string) {
 		}
 	}
 	return all
-}
-
-// The limits of a client that does not read (P-71).
-const (
-	outboxBytes = 1 << 20
-	busyBytes   = 256 << 10
-	stalling    = 10 * time.Second
-
-	// A measurement may be this far from outboxBytes. The upper margin covers the buffers of
-	// both kernels, and one speaker's messages.
-	outboxLeast = outboxBytes * 3 / 4
-	outboxMost  = outboxBytes * 3 / 2
-)
-
-// outboxLimit measures in two ways. With small buffers on the way, the limit is about what others
-// have published until the end. With large ones, it is the part of that which never arrives.
-func outboxLimit(t *conform.ServerT) {
-	if t.Learned("msg-answered") == noAnswer { // a probe for the missing answer would reset the reader's connection
-		t.Skip("it requires `msgok`, which never comes: see msg-answered")
-	}
-	alice := member(t, "alice")
-	limitsOutbox(t, alice, "public", func(round int, reader *conform.Peer) int {
-		talk(t, slices.Values([]int{round}), wideMessage, alice, reader) // other checks judge delays
-		return 0
-	})
-	limitsOutbox(t, alice, "private", func(round int, reader *conform.Peer) int {
-		var texts []string
-		for i := range 10 {
-			texts = append(texts, wideMessage(t, round*10+i+1))
-		}
-		return whisperAll(t, fmt.Sprintf("%sfriend%d", reader.Who, round+1), reader, texts)
-	})
-}
-
-// speak lets one speaker send ten messages of floodLine bytes to reader. It returns how many the
-// server has refused for the reader's sake (P-71e).
-type speak func(round int, reader *conform.Peer) (refused int)
-
-// limitsOutbox checks the limit with one kind of messages.
-func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send speak) {
-	wrong := t.InTime(func(attempt int) string {
-		published, stored, stalled, busy := overflow(t, alice, kind, attempt, send)
-		switch {
-		case busy && published < busyBytes:
-			return fmt.Sprintf("it was busy after %d KiB", published>>10)
-		case busy: // no message is lost, so nothing shows how much the server has stored
-		case outboxBytes <= published && published <= outboxMost, outboxLeast <= stored && stored <= outboxMost:
-		case stalled >= stalling && stored < outboxLeast:
-			t.Note("That took so long that the server may have disconnected it for its silence.")
-		case stored > outboxMost:
-			return fmt.Sprintf("the server stored about %d KiB for it, or more", stored>>10)
-		default:
-			return fmt.Sprintf("it was gone after %d KiB, and the server had stored only about %d KiB of them", published>>10, stored>>10)
-		}
-		return ""
-	})
-	if wrong != "" {
-		t.Fail(conform.WrongLine, "a client to be disconnected if 1 MiB of "+kind+" messages waits for it, and not to be busy below 256 KiB", "%s", wrong)
-	}
-}
-
-// overflow publishes until a client that does not read is gone or busy, or until the flood ends. It
-// returns the bytes published, and those that the server has stored. For at most stalled, the
-// buffers on the way were full.
-func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, stored int, stalled time.Duration, busy bool) {
-	const round = 10 * floodLine // the bytes of one speaker
-	var began []time.Time        // of each round
-	reader := unread(t, fmt.Sprint(kind, attempt), nil, alice)
-	reader.Send("login "+reader.Name, "msg "+t.Text("with a name"))
-	heardPublicly(t, alice, t.Text("with a name"))
-	t.Note("The client %s reads nothing. Others send %s messages of %d bytes until it is not in the list.", reader.Who, kind, floodLine)
-	for range t.AllOf(floodSpeakers, "speakers") {
-		began = append(began, time.Now())
-		refused := send(published/round, reader)
-		if published += round; refused > 0 {
-			if busy = true; time.Since(began[0]) < stalling/2 { // else the server may disconnect it for its silence
-				catchesUp(t, reader, published/floodLine-refused)
-			}
-			break
-		}
-		var patience time.Duration
-		if attempt > 1 && published <= outboxMost && published+round > outboxMost {
-			patience = afterLeaving(t) // the list may be late (P-11)
-		}
-		for range t.Attempts("the silent client to be disconnected", patience) {
-			if !slices.Contains(namesAsked(alice), reader.Name) {
-				gone := time.Now()
-				arrived := readsToTheEnd(t, reader)
-				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)]), false
-			}
-		}
-	}
-	reader.Reset()
-	return published, published, 0, busy
-}
-
-// readsToTheEnd lets a disconnected client read, and returns how many bytes arrive. Its connection must end.
-func readsToTheEnd(t *conform.ServerT, reader *conform.Peer) (arrived int) {
-	t.Note("The client %s is not in the list any more, so the server must have closed its connection.", reader.Who)
-	reader.Read()
-	for line := range reader.Lines(t.Timeout()) {
-		arrived += len(line) + 1
-	}
-	reader.TrySend("\n") // provokes another reset if a full buffer has dropped the first
-	reader.Gone(t.Timeout())
-	return arrived
-}
-
-// catchesUp lets a busy reader read. It must get only the accepted messages, and then be busy no more.
-func catchesUp(t *conform.ServerT, reader *conform.Peer, accepted int) {
-	other := t.Login(reader.Who + "other")
-	other.Ignore()
-	if whisperAll(t, reader.Who+"first", other, []string{t.Text("hi")}) > 0 {
-		t.Fail(conform.WrongLine, "`msgok 1` for another recipient, for whom nothing waits", "that was busy too")
-	}
-	other.Leave()
-	t.Note("The client %s reads now.", reader.Who)
-	reader.Read()
-	for got := 0; got < accepted; {
-		line := reader.Expect(conform.Want{Says: "each private message with `msgok`", Is: func(string) bool { return true }})
-		if strings.HasPrefix(line, "privmsg ") {
-			got++
-		}
-	}
-	if slices.ContainsFunc(hears(t, reader), func(line string) bool { return strings.HasPrefix(line, "privmsg ") }) {
-		t.Fail(conform.ExtraLine, "no private message that was refused", "%s got more than %d", reader.Who, accepted)
-	}
-	if whisperAll(t, reader.Who+"later", reader, []string{t.Text("hi")}) > 0 {
-		t.Fail(conform.WrongLine, "`msgok 1` when nothing waits for the recipient", "it was still busy")
-	}
-}
-
-// writeTimeout fills the buffers with a client's own answers, which P-71(b) does not count. So the
-// check sends nothing to others, and can wait at the same time as those of the spam filter.
-func writeTimeout(t *conform.ServerT) {
-	alice := member(t, "alice")
-	commands, filling := toFillBuffers(t, alice)
-	patience := noticing + min(filling, stalling)
-	reader := stalled(t, "stalled", alice)
-	expected := fmt.Sprintf("%s to stay in `users` for %v, and to be gone after %v", reader.Name, stalling, noticing)
-	began, counted := time.Now(), t.Clock()
-	reader.TrySend(commands) // the server stops reading, as P-71(a) says
-	for range t.Attempts("the stalled client to be disconnected", patience-(t.Clock()-counted)) {
-		if slices.Contains(namesAsked(alice), reader.Name) {
-			continue
-		}
-		if took := time.Since(began); took < stalling*19/20 { // a busy machine only makes it longer
-			t.Fail(conform.Closed, expected, "it was gone after %v", took.Round(100*time.Millisecond))
-		}
-		readsToTheEnd(t, reader)
-		return
-	}
-	t.Fail(conform.WrongLine, expected, "it is still there")
-}
-
-// stalled connects a client that reads nothing, and waits until the witness sees its name.
-func stalled(t *conform.ServerT, who string, witness *conform.Peer) *conform.Peer {
-	p := t.DialUnread(who, nil)
-	p.Send("sync", "login "+p.Name) // the messages of other checks go to its inbox
-	for range t.Attempts("the login of the stalled client", t.Timeout()) {
-		if slices.Contains(namesAsked(witness), p.Name) {
-			return p
-		}
-	}
-	t.Skip("it requires a login in sync mode, which failed: see the checks of P-22 and P-40")
-	panic("unreachable: Skip ends the check")
-}
-
-// toFillBuffers returns commands with more answers than any system buffers, and about how long the
-// server needs for them.
-func toFillBuffers(t *conform.ServerT, p *conform.Peer) (commands string, takes time.Duration) {
-	fence := t.Fence().Command
-	n := floodSpeakers * 10 * floodLine / len(usual(t, p, fence)+"\n")
-	takes = timeToAnswer(t, p, n)
-	t.Note("The next client sends %s %d times, and reads no answer.", conform.Quote(fence+"\n"), n)
-	return strings.Repeat(fence+"\n", n), takes
-}
-
-// timeToAnswer estimates from a sample how long the server needs for n fence commands.
-func timeToAnswer(t *conform.ServerT, p *conform.Peer, n int) time.Duration {
-	const sample = 500
-	began, answers := time.Now(), 0
-	p.SendTogether(slices.Repeat([]string{t.Fence().Command}, sample)...)
-	for range p.Lines(t.Timeout()) {
-		if answers++; answers == sample {
-			return time.Since(began) * time.Duration(n) / sample
-		}
-	}
-	t.Skip("it requires answers to %d commands in one segment, but only %d came", sample, answers)
-	return 0
 }

@@ -444,7 +444,7 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	usual(t, alice.Peer, "sync")
 	usual(t, alice.Peer, "async")
 	stillRefused(t, alice, "after another mode")
-	t.Note("Bob logs in between his tenth and his eleventh message.")
+	t.Note("Bob logs in and changes his mode between his tenth and his eleventh message.")
 	bob := t.Connect("bob")
 	bob.PassOver(isMessage)
 	began := time.Now()
@@ -453,5 +453,7 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	}
 	bob.Send("login " + bob.Name)
 	bob.ExpectLine("loginok")
+	usual(t, bob, "sync")
+	usual(t, bob, "async")
 	refusesOneMore(t, bob, began)
 }

@@ -96,6 +96,7 @@ var text = []*conform.Check{
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
 			}
+			lastSeparator(t, peers[0], peers[1])
 			replacedInPrivate(t, peers, "\u2028\u2029")
 			replacedInInbox(t, "\u2028\u2029")
 			splitSeparator(t, peers[0], peers[1])
@@ -115,6 +116,18 @@ var text = []*conform.Check{
 		Needs:      []string{"msg-reaches-others"},
 		TestServer: textBroken,
 	},
+}
+
+func lastSeparator(t *conform.ServerT, alice, bob *conform.Peer) {
+	t.Note("At the end of a text, a separator is replaced too, and not trimmed (P-4).")
+	text := t.Text("last") + " a"
+	publish(t, alice, text+"\u2028")
+	bob.Expect(publicMessage(text + "?").Because(func(got string) string {
+		if strings.HasSuffix(got, text) {
+			return "it trims the white space of Unicode, as strip() does, and not only bytes up to 0x20"
+		}
+		return ""
+	}))
 }
 
 // splitSeparator fails the check only if the separator arrives. Other checks judge split lines.

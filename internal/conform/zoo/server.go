@@ -53,6 +53,7 @@ type member struct {
 	second    time.Time // when counting began
 	delivered int
 	departure time.Time // when another member last left
+	spoke     bool      // has sent a line
 	synced    bool      // has sent sync
 	renamed   bool      // has logged in more than once
 
@@ -62,6 +63,9 @@ type member struct {
 func chatServer(f flaws) func(context.Context, net.Listener, Options) {
 	return func(ctx context.Context, l net.Listener, opts Options) {
 		c := &chat{flaws: f, opts: opts, memory: memory{taken: make(map[string]bool)}}
+		if f.has("sleeps-after-accepting") {
+			l = drowsy{l}
+		}
 		accept(ctx, l, f.has("one-client-at-a-time"), func(conn net.Conn) error {
 			err := c.serve(conn)
 			if errors.Is(err, errDies) {
@@ -70,6 +74,14 @@ func chatServer(f flaws) func(context.Context, net.Listener, Options) {
 			return nil // any other error ends only one connection
 		})
 	}
+}
+
+// drowsy is a listener that takes a nap between two connections.
+type drowsy struct{ net.Listener }
+
+func (d drowsy) Accept() (net.Conn, error) {
+	pause(40 * time.Millisecond)
+	return d.Listener.Accept()
 }
 
 // accept serves each connection in its own goroutine, or one after the other. It ends

@@ -18,6 +18,7 @@ const (
 // run runs a line and returns its answer, a line or a block. The caller holds the
 // server's lock.
 func (c *chat) run(m *member, line string) string {
+	m.spoke = true
 	word, arg, hasArg := strings.Cut(c.trim(line), " ")
 	if c.has("ignores-case") {
 		word = strings.ToLower(word)
@@ -68,6 +69,8 @@ func (c *chat) trim(line string) string {
 		return line
 	case c.has("keeps-the-cr"):
 		return strings.Trim(line, " ")
+	case c.has("trims-separators"):
+		return strings.TrimSpace(trim(line))
 	case c.has("squeezes-spaces"):
 		return strings.Join(strings.Fields(line), " ")
 	}
@@ -105,7 +108,10 @@ func (c *chat) recipient(name string) *member {
 			}
 		}
 	}
-	return c.find(name)
+	if m := c.find(name); m != nil && (m.spoke || !c.has("finds-only-speakers")) {
+		return m
+	}
+	return nil
 }
 
 func (c *chat) login(m *member, name string) string {
@@ -225,6 +231,9 @@ func (c *chat) joke(m *member) string {
 func (c *chat) mode(m *member, word string) string {
 	m.waiting = word == "sync" && !c.has("sync-changes-nothing")
 	m.synced = m.synced || word == "sync"
+	if c.has("sync-resets-the-count") {
+		m.spam.times = nil
+	}
 	if word == "async" && c.has("async-empties-the-inbox") {
 		m.inbox = inbox{}
 	}

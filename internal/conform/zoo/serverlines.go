@@ -34,7 +34,7 @@ type lines struct {
 	keepCR   bool
 	hasty    bool              // forgets the beginning of a line after five seconds
 	inRunes  bool              // measures a complete line in characters
-	freeCR   bool              // measures a complete line without its CR
+	free     string            // characters that do not count at the end of a line
 	refused  func([]byte) bool // knows the beginnings that need no LF; nil after the first line
 	afterLF  func([]byte) bool // refused, for the second line if the first one was empty
 	wary     bool              // looks at the end of a first line that is too long (P-17)
@@ -103,9 +103,7 @@ func refusesOpening(f flaws, b []byte) bool {
 }
 
 func (l *lines) length(line string) int {
-	if l.freeCR {
-		line = strings.TrimSuffix(line, "\r")
-	}
+	line = strings.TrimRight(line, l.free)
 	if l.inRunes {
 		return utf8.RuneCountInString(line)
 	}
@@ -135,7 +133,13 @@ func readSegment(conn net.Conn, size int) (string, error) {
 
 // linesOf returns the source of lines for a server with these flaws.
 func linesOf(conn net.Conn, f flaws) source {
-	l := &lines{conn: conn, inRunes: f.has("counts-characters"), freeCR: f.has("counts-no-cr"), wary: !f.has("obeys-a-long-request")}
+	l := &lines{conn: conn, inRunes: f.has("counts-characters"), wary: !f.has("obeys-a-long-request")}
+	switch {
+	case f.has("counts-no-cr"):
+		l.free = "\r"
+	case f.has("counts-no-spaces"):
+		l.free = " "
+	}
 	if !f.has("waits-for-a-tls-line") {
 		l.refused = func(b []byte) bool { return refusesOpening(f, b) }
 	}

@@ -11,6 +11,7 @@ var chatFlaws = []flaw{
 	{"dies-at-a-cut-character", proto.P6, "cut-character", "decodes each segment separately, and crashes if a UTF-8 character was split"},
 	{"buffer-of-10", proto.P6, "cut-unknown", "takes the result of a read for a line, up to 10 bytes"},
 	{"counts-characters", proto.P8, "line-too-long", "limits the characters of a line instead of its bytes"},
+	{"counts-no-spaces", proto.P8, "line-too-long", "removes the spaces at its end before it measures a line"},
 	{"counts-no-cr", proto.P8, "line-too-long", "removes the CR before it measures a line"},
 	{"private-of-8-kib", proto.P8, "longest-line-anywhere", "refuses a private message of more than 8 KiB"},
 	{"inbox-cuts-lines", proto.P8, "longest-line-anywhere", "stores only 16,384 bytes of a line in the inbox, although the sender's name makes it longer"},
@@ -23,6 +24,7 @@ var chatFlaws = []flaw{
 	{"trims-nothing", proto.P4, "trailing-space", "does not recognise a command with a space after it"},
 	{"squeezes-spaces", proto.P9, "text-inner-spaces", "replaces several spaces in a text with one"},
 	{"forwards-control-bytes", proto.P9, "text-control", "forwards escape codes to the terminals of other clients"},
+	{"trims-separators", proto.P9, "text-line-separators", "trims all of Unicode's white space, as strip() does in Python"},
 	{"forwards-line-separators", proto.P9, "text-line-separators", "forwards line separators, with which one client can forge lines for clients in " +
 		"Python"},
 	{"forwards-form-feeds", proto.P9, "text-control", "forwards form feeds, at which splitlines() in Python ends a line"},
@@ -136,6 +138,8 @@ var chatFlaws = []flaw{
 	{"users-of-yesterday", proto.P55, "users", "lists users as they were at the previous request"},
 
 	// Connections.
+	{"sleeps-after-accepting", proto.P12, "member-in-time", "sleeps for 40 ms after each accept"},
+	{"finds-only-speakers", proto.P12, "silent-owns-its-name", "finds a client by its name only after its first line"},
 	{"joins-late", proto.P12, "member-in-time", "makes silent clients members only twice a second"},
 	{"ends-late", proto.P15, "ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"closes-at-once", proto.P15, "ends-in-order", "closes a connection without reading data on its way"},
@@ -171,6 +175,7 @@ var chatFlaws = []flaw{
 	{"blocks-from-the-first", proto.P61, "spam-block-not-prolonged", "counts the time of a block from the first of the eleven messages"},
 	{"blocks-again-for-less", proto.P60, "spam-block-ends", "blocks a client for only one second the next time"},
 	{"help-resets-the-count", proto.P60, "spam-counts-messages", "forgets a client's messages when it sends another command"},
+	{"sync-resets-the-count", proto.P60, "spam-login-lifts-nothing", "forgets a client's messages when it changes its mode"},
 	{"help-ends-the-block", proto.P60, "spam-counts-messages", "ends a block when the client sends another command"},
 	{"counts-seconds-down", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block down"},
 	{"rounds-to-nearest", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block to the nearest number"},
@@ -185,6 +190,7 @@ var chatFlaws = []flaw{
 	{"outbox-of-256-kib", proto.P71, "outbox-limit", "disconnects a client if 256 KiB wait for it"},
 	{"outbox-of-2-mib", proto.P71, "outbox-limit", "disconnects a client only if 2 MiB wait for it"},
 	{"outbox-counts-characters", proto.P71, "outbox-limit", "limits the characters that wait for a client instead of their bytes"},
+	{"outbox-counts-messages", proto.P71, "outbox-limit", "lets 170 long messages wait for a client, however long they are"},
 	{"busy-at-once", proto.P71, "outbox-limit", "refuses private messages if 32 KiB wait for their recipient"},
 	{"busy-for-ever", proto.P71, "outbox-limit", "refuses private messages to a client that was behind once"},
 	{"busy-for-everybody", proto.P71, "outbox-limit", "refuses all private messages while one client is behind"},

@@ -52,6 +52,8 @@ func newOutbox(f flaws) *outbox {
 		o.limit *= 2
 	case f.has("outbox-counts-characters"):
 		o.length = utf8.RuneCountInString
+	case f.has("outbox-counts-messages"):
+		o.length = func(s string) int { return min(len(s), 6<<10) } // a crowd's short ones would hit the limit by chance
 	}
 	o.changed = sync.NewCond(&o.mu)
 	return o

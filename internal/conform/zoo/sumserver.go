@@ -109,7 +109,7 @@ func (s sum) requests(conn net.Conn) source {
 	case s.has("sum-keeps-the-cr"):
 		l.keepCR = true
 	case s.has("sum-counts-no-cr"):
-		l.freeCR = true
+		l.free = "\r"
 	}
 	return l.next
 }
