@@ -77,14 +77,15 @@ func newEditor(mode *Raw, in io.Reader, out io.Writer, interrupt func()) *Editor
 func (e *Editor) listen(in *lookahead, interrupt func()) {
 	keys := unmarked{Keys: NewKeys(in, OneLine), ahead: in}
 	var key string
+	var nth int // the key's place in its read
 	for err := error(nil); err == nil; {
-		previous, gap := key, PasteGap
-		if keys.in.Buffered() > 0 { // the key has come with others
-			gap = PasteStall
+		previous := key
+		if nth++; keys.in.Buffered() == 0 {
+			nth = 1
 		}
 		switch key, err = keys.Keys.next(); {
-		case (key == ctrlC || key == ctrlD || key == ctrlZ) && keys.arrives(gap):
-			// This is a paste without marks. If the program left the terminal, the shell would run the rest.
+		case (key == ctrlC || key == ctrlD || key == ctrlZ) && isPasted(keys, nth, key == previous):
+			// If the program left the terminal, the shell would run the rest.
 		case key == ctrlC:
 			interrupt()
 		case key == ctrlZ:
@@ -99,6 +100,18 @@ func (e *Editor) listen(in *lookahead, interrupt func()) {
 			e.typed.keys <- entry{usualKeys.Replace(key), err, n}
 		}
 	}
+}
+
+// isPasted reports whether a paste without marks goes on behind the nth key of a read. It may wait for that.
+func isPasted(keys unmarked, nth int, repeated bool) bool {
+	const typed = 32 // keys that a slow link may deliver together
+	switch {
+	case nth > typed:
+		return keys.arrives(PasteStall)
+	case nth == 1 && repeated: // the user may hold the key down
+		return keys.in.Buffered() > 0
+	}
+	return keys.arrives(PasteGap)
 }
 
 // Read waits until the user has entered a line. The editor truncates it at 4,096 characters.

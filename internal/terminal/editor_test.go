@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestHomeAndEnd(t *testing.T) {
@@ -29,6 +30,32 @@ func TestPastedKeysDoNotLeaveTheTerminal(t *testing.T) {
 			got, err := io.ReadAll(newEditor(nil, pasted, io.Discard, func() { interrupted = true })) // Suspend would panic
 			if string(got) != "one\n\nthree\n" || err != nil || interrupted {
 				t.Errorf("%q: got %q, %v; interrupted: %v", key, got, err, interrupted)
+			}
+		})
+	}
+}
+
+func TestCtrlCBeforeMoreInput(t *testing.T) {
+	for name, c := range map[string]struct {
+		first  string
+		pause  time.Duration
+		second string
+		want   bool
+	}{
+		"typed over a slow link": {"x" + ctrlC, 300 * time.Millisecond, "ls", true},
+		"held down":              {ctrlC, 30 * time.Millisecond, ctrlC, true},
+		"a paste that stalls":    {strings.Repeat("x", 100) + ctrlC, 300 * time.Millisecond, "ls", false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			in, keys := io.Pipe()
+			defer keys.Close()
+			interrupts := make(chan struct{}, 2)
+			newEditor(nil, in, io.Discard, func() { interrupts <- struct{}{} })
+			_, _ = io.WriteString(keys, c.first)
+			<-time.After(c.pause)
+			_, _ = io.WriteString(keys, c.second)
+			if synctest.Wait(); (len(interrupts) > 0) != c.want {
+				t.Errorf("%s: %d interrupts", name, len(interrupts))
 			}
 		})
 	}
