@@ -127,6 +127,7 @@ func memberInTime(t *conform.ServerT) {
 			p.Ignore()
 			p.Hide()
 			others = append(others, p)
+			t.Pause(2 * time.Millisecond) // with a short backlog, each lost SYN would cost a second
 		}
 		late = joinsLate(t, peers[0], peers[1], t.Dial(fmt.Sprintf("bob%d%d", attempt, inARow+1)))
 		for _, p := range others {
