@@ -1,17 +1,15 @@
 // The page: creates all parts, and draws changes at most once per frame.
 import { Chat, room } from "./chat.js";
 import { ComposeView } from "./compose.js";
+import { LoginView, SearchView, TokenView } from "./dialogs.js";
 import { byId, inFront, write } from "./dom.js";
 import { ConversationsView, PeopleView } from "./lists.js";
 import { LogView } from "./log.js";
-import { LoginView } from "./login.js";
 import { Notifier } from "./notify.js";
-import { SearchView } from "./search.js";
 import { Session } from "./session.js";
 import { status } from "./status.js";
 import { local, tab } from "./store.js";
 import { toggle } from "./theme.js";
-import { TokenView } from "./token.js";
 import { WireView } from "./wireview.js";
 
 /**
