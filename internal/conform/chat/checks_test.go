@@ -57,7 +57,7 @@ func TestLinesPassOnParley(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%s %d", opts.Dialect, opts.Step), func(t *testing.T) {
 			t.Parallel()
-			opts.Address, opts.Seed = parley(t, time.Second), uint64(time.Now().UnixNano())
+			opts.Address, opts.SpamBlock, opts.Seed = parley(t, block), block, uint64(time.Now().UnixNano())
 			report := run(t, aboutLines(), opts)
 			t.Logf("seed %d, %d checks in %v", opts.Seed, len(report.Results), report.Took)
 			allPassed(t, report)
