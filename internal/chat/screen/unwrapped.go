@@ -25,10 +25,14 @@ type file interface {
 //
 // It also turns on two modes of the keyboard, and has no option against that. In them, the terminal
 // no longer translates Ctrl+C and similar keys for a Cyrillic layout or for Caps Lock.
+//
+// After a scroll, it sets the scroll region to the height that it knows. If the terminal has just
+// changed its size, that region would push rows out of the next whole frame.
 var corrections = strings.NewReplacer(
 	ansi.SetModeAltScreenSaveCursor, ansi.SetModeAltScreenSaveCursor+ansi.ResetModeAutoWrap,
 	ansi.ResetModeAltScreenSaveCursor, ansi.EraseEntireLine+ansi.ResetModeAltScreenSaveCursor+ansi.SetModeAutoWrap,
 	ansi.SetModeAutoWrap, "",
+	ansi.CursorHomePosition+ansi.EraseEntireScreen, "\x1b[r"+ansi.CursorHomePosition+ansi.EraseEntireScreen,
 	ansi.SetModifyOtherKeys2, "", ansi.PushKittyKeyboard(1), "", ansi.PopKittyKeyboard(1), "",
 	anchors[ansi.WcWidth], "", anchors[ansi.GraphemeWidth], "",
 )

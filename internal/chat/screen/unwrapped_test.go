@@ -2,12 +2,14 @@ package screen
 
 import (
 	"bytes"
+	"io"
 	"regexp"
 	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/ansi"
+	"github.com/charmbracelet/x/vt"
 )
 
 type recorded struct {
@@ -71,5 +73,25 @@ func TestLastRowIsErased(t *testing.T) {
 		tea.WithOutput(unwrapped{recorded{out: &out}}), tea.WithWindowSize(60, 12), tea.WithoutSignalHandler())
 	if _, err := program.Run(); err != nil || !strings.Contains(out.String(), "\x1b[2K\x1b[?1049l") {
 		t.Errorf("got %q, %v", &out, err)
+	}
+}
+
+// A frame for the old size may reach a terminal that has just grown. Its scroll region must not
+// outlast the next whole frame.
+func TestOldScrollRegionMovesNoRow(t *testing.T) {
+	screen := vt.NewEmulator(60, 12)
+	go io.Copy(io.Discard, screen) // answers to queries
+	defer screen.InputPipe().(io.Closer).Close()
+	var out bytes.Buffer
+	program := tea.NewProgram(still{online(60, 12).View()}, tea.WithInput(nil), tea.WithOutput(unwrapped{recorded{out: &out}}),
+		tea.WithWindowSize(60, 12), tea.WithEnvironment([]string{"TERM=xterm-256color"}), tea.WithoutSignalHandler())
+	if _, err := program.Run(); err != nil {
+		t.Fatal(err)
+	}
+	_, frame, _ := strings.Cut(out.String(), ansi.SetModeAltScreenSaveCursor)
+	frame, _, _ = strings.Cut(frame, ansi.ResetModeAltScreenSaveCursor)
+	screen.WriteString(ansi.SetTopBottomMargins(1, 5) + frame)
+	if got := screen.String(); !strings.HasPrefix(got, "─ everyone") {
+		t.Errorf("the first row has scrolled away:\n%s", got)
 	}
 }
