@@ -85,8 +85,7 @@ func TestFocusStays(t *testing.T) {
 	press := func(element string) {
 		t.Helper()
 		tb.wait(element)
-		tb.wait(`!` + element + `.disabled`)
-		tb.run(element + `.focus()`)
+		tb.wait(`(` + element + `.focus(), document.activeElement === ` + element + `)`) // it may be disabled or hidden for a moment
 		tb.do(chromedp.KeyEvent(kb.Enter))
 		focused(element)
 	}
