@@ -293,9 +293,13 @@ func TestBelowAnOverlay(t *testing.T) {
 		m.say("first")
 		_, erased := history.Erase(t.Context(), in("upper 1", "h.db"), "bob")
 		_, restored := history.Restore(t.Context(), in("upper 1", "new.db"), in("merged", "h.db"), time.Now())
-		for _, err := range []error{erased, restored} {
-			if err == nil || !strings.Contains(err.Error(), "overlay") {
-				t.Errorf("the error is %v", err)
+		// Even a reader would rebuild the server's shared memory.
+		_, copied := history.Backup(t.Context(), in("upper 1", "h.db"), in("copy.db"))
+		_, read := history.Restore(t.Context(), in("new.db"), in("upper 1", "h.db"), time.Now())
+		exported := history.Export(t.Context(), in("upper 1", "h.db"), func(history.Message) error { return nil })
+		for i, err := range []error{erased, restored, copied, read, exported} {
+			if err == nil || !strings.Contains(err.Error(), "this command there") {
+				t.Errorf("error %d is %v", i+1, err)
 			}
 		}
 		if !m.say("second").Stored() || !open(t, history.Options{File: in("upper 12", "h.db")}).say("other").Stored() {

@@ -157,7 +157,7 @@ func compareLocks(name string) error {
 // mayBeServedElsewhere reports whether a server may use a file without sharing memory with this program.
 func mayBeServedElsewhere(name string) bool {
 	name, err := realName(name)
-	return err == nil && hasLog(name) && (isOnNetwork(name) || isOnFUSE(name) && !isHeld(name, ""))
+	return err == nil && hasLog(name) && (checkMount(name) != nil || isOnFUSE(name) && !isHeld(name, ""))
 }
 
 // realName is the name of a file without links.
