@@ -94,11 +94,31 @@ func profiles() http.Handler {
 		select {
 		case running <- struct{}{}:
 			defer func() { <-running }()
-			mux.ServeHTTP(w, r)
+			ctx, cancel := whileThere(r)
+			defer cancel()
+			mux.ServeHTTP(w, r.WithContext(ctx))
 		default:
 			http.Error(w, "too many profiles are running; try again when one has ended", http.StatusTooManyRequests)
 		}
 	})
+}
+
+// whileThere returns a context that ends within a second after the client has left. Go stops looking
+// for that once a byte of the next request has arrived.
+func whileThere(r *http.Request) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(r.Context())
+	v := ctx.Value(visitorKey{}).(*visitor)
+	go func() {
+		defer cancel()
+		for tick := time.Tick(time.Second); !v.HungUp(); {
+			select {
+			case <-tick:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
 }
 
 // ownHost admits only requests to an address, to localhost or to a name of ours. A web page whose

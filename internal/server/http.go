@@ -39,6 +39,9 @@ func (s *Server) newHTTP(handler http.Handler, answer time.Duration, changed fun
 		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeader,
 		ErrorLog:       log.New(&httpReports{log: s.log}, "", 0), //nolint:forbidigo // the server takes no other kind of log
+		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
+			return context.WithValue(ctx, visitorKey{}, visitorOf(nc))
+		},
 		ConnState: func(nc net.Conn, state http.ConnState) {
 			if changed(nc, state); state == http.StateIdle { // a handler would not see OPTIONS *
 				visitorOf(nc).answered()
@@ -46,6 +49,9 @@ func (s *Server) newHTTP(handler http.Handler, answer time.Duration, changed fun
 		},
 	}
 }
+
+// visitorKey finds the [visitor] in the context of a request.
+type visitorKey struct{}
 
 // ignoreBody keeps Go's server from waiting for the body of a request; no page needs one. A handler
 // could not do this, because Go answers some requests by itself, such as OPTIONS *.

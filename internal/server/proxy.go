@@ -103,17 +103,11 @@ func (svc *service) readHeader(nc *net.TCPConn) (p proxied, ok bool) {
 	return p, true
 }
 
-// visitorKey finds the [visitor] in the context of a request.
-type visitorKey struct{}
-
 // trustProxies gives each connection of an HTTP server the client of its present request. A proxy
 // uses one connection for many clients, until that becomes a WebSocket.
 func (svc *service) trustProxies() {
 	s, next := svc.server, svc.limitDownloads(svc.http.Handler)
 	var warned sync.Once
-	svc.http.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {
-		return context.WithValue(ctx, visitorKey{}, visitorOf(nc))
-	}
 	svc.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		v := r.Context().Value(visitorKey{}).(*visitor)
 		v.client = v.Patient.RemoteAddr()
