@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/term"
 )
@@ -77,14 +78,19 @@ func newEditor(mode *Raw, in io.Reader, out io.Writer, interrupt func()) *Editor
 func (e *Editor) listen(in *lookahead, interrupt func()) {
 	keys := unmarked{Keys: NewKeys(in, OneLine), ahead: in}
 	var key string
-	var nth int // the key's place in its read
+	var nth int        // the key's place in its read
+	var last time.Time // when the previous key came
+	var alone bool     // a pause came before this key, or before the first of its repetitions
 	for err := error(nil); err == nil; {
 		previous := key
 		if nth++; keys.in.Buffered() == 0 {
 			nth = 1
 		}
-		switch key, err = keys.Keys.next(); {
-		case (key == ctrlC || key == ctrlD || key == ctrlZ) && isPasted(keys, nth, key == previous):
+		if key, err = keys.Keys.next(); key != previous {
+			alone = time.Since(last) >= PasteGap
+		}
+		switch last = time.Now(); {
+		case (key == ctrlC || key == ctrlD || key == ctrlZ) && isPasted(keys, nth, alone && key == previous):
 			// If the program left the terminal, the shell would run the rest.
 		case key == ctrlC:
 			interrupt()
@@ -102,13 +108,14 @@ func (e *Editor) listen(in *lookahead, interrupt func()) {
 	}
 }
 
-// isPasted reports whether a paste without marks goes on behind the nth key of a read. It may wait for that.
-func isPasted(keys unmarked, nth int, repeated bool) bool {
+// isPasted reports whether a paste without marks goes on behind the nth key of a read. It may wait for that,
+// unless the user seems to hold the key down.
+func isPasted(keys unmarked, nth int, held bool) bool {
 	const typed = 32 // keys that a slow link may deliver together
 	switch {
 	case nth > typed:
 		return keys.arrives(PasteStall)
-	case nth == 1 && repeated: // the user may hold the key down
+	case nth == 1 && held:
 		return keys.in.Buffered() > 0
 	}
 	return keys.arrives(PasteGap)

@@ -35,6 +35,18 @@ func TestPastedKeysDoNotLeaveTheTerminal(t *testing.T) {
 	}
 }
 
+func TestTwoCtrlCInAPasteThatArrivesKeyByKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, keys := io.Pipe()
+		defer keys.Close()
+		newEditor(nil, in, io.Discard, func() { t.Error("the program was interrupted") })
+		for _, key := range "x" + ctrlC + ctrlC + ctrlC + "ls" {
+			_, _ = io.WriteString(keys, string(key))
+			<-time.After(10 * time.Millisecond)
+		}
+	})
+}
+
 func TestCtrlCBeforeMoreInput(t *testing.T) {
 	for name, c := range map[string]struct {
 		first  string
