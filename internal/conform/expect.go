@@ -228,8 +228,8 @@ func (p *Peer) judgeEnd(line string, err error) {
 	}
 }
 
-// Gone waits until the connection has ended in any way.
-func (p *Peer) Gone(within time.Duration) {
+// Gone waits until the connection has ended in any way. It reports whether that was a FIN.
+func (p *Peer) Gone(within time.Duration) (orderly bool) {
 	for end := p.t.Clock() + within; ; {
 		_, err := p.next(end - p.t.Clock())
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -238,7 +238,7 @@ func (p *Peer) Gone(within time.Duration) {
 			p.t.Fail(Timeout, expected, "it is still open")
 		}
 		if err != nil {
-			return
+			return errors.Is(err, io.EOF)
 		}
 	}
 }

@@ -9,13 +9,38 @@ type search struct {
 	at    int      // the first of texts does not begin before this position
 }
 
+// A program may wrap a text at its spaces. A shorter row than minWrapped, in bytes, has ended for
+// another reason. The beginning of a text's first row and its indentation take at most maxMargins.
+const (
+	minWrapped = 20
+	maxMargins = 500
+)
+
 func (s *search) isDone(screen string) bool {
 	for len(s.texts) > 0 {
-		if !strings.Contains(screen[s.at:], s.texts[0]) {
-			s.at = max(s.at, len(screen)-len(s.texts[0]))
+		rest, text := screen[s.at:], s.texts[0]
+		if !strings.Contains(rest, text) && (!strings.Contains(text, " ") || !strings.Contains(unwrap(rest), text)) {
+			s.at = max(s.at, len(screen)-len(text)-maxMargins)
 			return false
 		}
 		s.texts, s.at = s.texts[1:], s.from
 	}
 	return true
+}
+
+// unwrap joins each row that may be wrapped to the next one, with one space.
+func unwrap(screen string) string {
+	var joined strings.Builder
+	wrapped := false
+	for row := range strings.Lines(screen) {
+		long := len(row) > minWrapped
+		if wrapped {
+			row = strings.TrimLeft(row, " ")
+		}
+		if wrapped = long && strings.HasSuffix(row, "\n"); wrapped {
+			row = strings.TrimRight(row, " \n") + " "
+		}
+		joined.WriteString(row)
+	}
+	return joined.String()
 }

@@ -4,15 +4,18 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"parley/internal/conform"
+	"parley/internal/server"
 )
 
 // through returns options that wrap each connection to a correct server.
@@ -117,6 +120,32 @@ func TestSlowReaderMustLoseItsConnection(t *testing.T) {
 	}))
 	if r.Status != conform.Failed || !strings.Contains(r.Message, "still open") {
 		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// endingConn ends with a certain error, whatever the server does.
+type endingConn struct {
+	net.Conn
+	end error
+}
+
+func (c endingConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if err != nil && !errors.Is(err, net.ErrClosed) {
+		err = c.end
+	}
+	return n, err
+}
+
+// From outside, a larger outbox looks like a kernel's buffer that a reset has discarded.
+func TestResetHidesTheSizeOfAnOutbox(t *testing.T) {
+	t.Parallel()
+	for end, want := range map[error]conform.Status{syscall.ECONNRESET: conform.Remark, io.EOF: conform.Failed} {
+		address := parley(t, block, func(o *server.Options) { o.OutboxLimit *= 2 })
+		r := runAlone(t, "outbox-limit", through(address, func(c net.Conn) net.Conn { return endingConn{c, end} }))
+		if r.Status != want {
+			t.Errorf("%v: %s: %s", end, r.Status, r.Message)
+		}
 	}
 }
 

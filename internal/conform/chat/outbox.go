@@ -19,6 +19,9 @@ const (
 	// both kernels, and one speaker's messages.
 	outboxLeast = outboxBytes * 3 / 4
 	outboxMost  = outboxBytes * 3 / 2
+
+	// kernelMost is the largest send buffer of Linux by default. A reset discards its content.
+	kernelMost = 4 << 20
 )
 
 // outboxLimit measures in two ways. With small buffers on the way, the limit is about what others
@@ -56,14 +59,16 @@ type speak func(round int, reader *conform.Peer) (refused int)
 // limitsOutbox checks the limit with one kind of messages.
 func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send speak) {
 	wrong := t.InTime(func(attempt int) string {
-		published, stored, stalled, busy := overflow(t, alice, kind, attempt, send)
+		published, stored, stalled, end := overflow(t, alice, kind, attempt, send)
 		switch {
-		case busy && published < busyBytes:
+		case end == wasBusy && published < busyBytes:
 			return fmt.Sprintf("it was busy after %d KiB", published>>10)
-		case busy: // no message is lost, so nothing shows how much the server has stored
+		case end == wasBusy: // no message is lost, so nothing shows how much the server has stored
 		case outboxBytes <= published && published <= outboxMost, outboxLeast <= stored && stored <= outboxMost:
 		case stalled >= stalling && stored < outboxLeast:
 			t.Note("That took so long that the server may have disconnected it for its silence.")
+		case end == wasReset && outboxMost < stored && stored <= outboxMost+kernelMost:
+			t.Remark("it reset the connection, and %d KiB never arrived; nothing shows how much of that its kernel had stored", stored>>10)
 		case stored > outboxMost:
 			return fmt.Sprintf("the server stored about %d KiB for it, or more", stored>>10)
 		default:
@@ -76,10 +81,20 @@ func limitsOutbox(t *conform.ServerT, alice *conform.Peer, kind string, send spe
 	}
 }
 
+// outcome is what has become of a client that does not read.
+type outcome int
+
+const (
+	stayed outcome = iota
+	wasBusy
+	wasClosed
+	wasReset
+)
+
 // overflow publishes until a client that does not read is gone or busy, or until the flood ends. It
 // returns the bytes published, and those that the server has stored. For at most stalled, the
 // buffers on the way were full.
-func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, stored int, stalled time.Duration, busy bool) {
+func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int, send speak) (published, stored int, stalled time.Duration, end outcome) {
 	const round = 10 * floodLine // the bytes of one speaker
 	var began []time.Time        // of each round
 	reader := unread(t, fmt.Sprint(kind, attempt), nil, alice)
@@ -90,7 +105,7 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 		began = append(began, time.Now())
 		refused := send(published/round, reader)
 		if published += round; refused > 0 {
-			if busy = true; time.Since(began[0]) < stalling/2 { // else the server may disconnect it for its silence
+			if end = wasBusy; time.Since(began[0]) < stalling/2 { // else the server may disconnect it for its silence
 				catchesUp(t, reader, published/floodLine-refused)
 			}
 			break
@@ -102,25 +117,27 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 		for range t.Attempts("the silent client to be disconnected", patience) {
 			if !slices.Contains(namesAsked(alice), reader.Name) {
 				gone := time.Now()
-				arrived := readsToTheEnd(t, reader)
-				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)]), false
+				arrived, how := readsToTheEnd(t, reader)
+				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)]), how
 			}
 		}
 	}
 	reader.Reset()
-	return published, published, 0, busy
+	return published, published, 0, end
 }
 
 // readsToTheEnd lets a disconnected client read, and returns how many bytes arrive. Its connection must end.
-func readsToTheEnd(t *conform.ServerT, reader *conform.Peer) (arrived int) {
+func readsToTheEnd(t *conform.ServerT, reader *conform.Peer) (arrived int, end outcome) {
 	t.Note("The client %s is not in the list any more, so the server must have closed its connection.", reader.Who)
 	reader.Read()
 	for line := range reader.Lines(t.Timeout()) {
 		arrived += len(line) + 1
 	}
 	reader.TrySend("\n") // provokes another reset if a full buffer has dropped the first
-	reader.Gone(t.Timeout())
-	return arrived
+	if reader.Gone(t.Timeout()) {
+		return arrived, wasClosed
+	}
+	return arrived, wasReset
 }
 
 // catchesUp lets a busy reader read. It must get only the accepted messages, and then be busy no more.

@@ -18,11 +18,14 @@ import (
 )
 
 // parley starts our own server with a short block for spam.
-func parley(t *testing.T, block time.Duration) (address string) {
+func parley(t *testing.T, block time.Duration, changes ...func(*server.Options)) (address string) {
 	t.Helper()
 	opts := server.Defaults()
 	opts.Web = server.Off
 	opts.Listen, opts.Sum, opts.SpamBlock = "127.0.0.1:0", server.Off, block
+	for _, change := range changes {
+		change(&opts)
+	}
 	srv, err := server.Listen(opts)
 	if err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ func listing() []*conform.Check {
 		},
 		{
 			ID: "client-long-line", Rule: proto.P8, Step: stepUsers, Points: 1, Needs: needMany, TestClient: longLine,
-			Title: "The client accepts a line of 1 MiB",
+			Title: "The client accepts a line of 1 MiB, and shows the names at both ends of that list",
 			Hint:  "The reader has a limit (64 KiB in Go's Scanner and Python's StreamReader), or gets slower with each byte.",
 		},
 	}
@@ -33,7 +33,7 @@ func listing() []*conform.Check {
 func lists(t *conform.ClientT, p *conform.Peer, names, shown []string) {
 	from := len(t.Screen())
 	asks(t, p, usersID, "users", "users")
-	p.Send("users " + strings.Join(names, " "))
+	p.Send(listOf(p, names...))
 	t.Shows(from, shown...)
 }
 
@@ -56,7 +56,7 @@ func surveyUsers(t *conform.ClientT) {
 	for _, name := range []string{t.Name("bob"), t.Name("carol")} {
 		from := len(t.Screen())
 		asksSomehow(t, p, "users")
-		p.Send("users " + name + " " + t.Name("dave"))
+		p.Send(listOf(p, name, t.Name("dave")))
 		t.Shows(from, name, t.Name("dave"))
 	}
 	t.Overlook(conform.Habit{Says: "the wrong command for the list of users"})
@@ -82,7 +82,7 @@ func longLine(t *conform.ClientT) {
 	p := loggedIn(t)
 	first, last := t.Name("first"), t.Name("last")
 	names := []string{first}
-	for size := len("users ") + len(first) + 1; ; {
+	for size := len(listOf(p, first)) + 1; ; {
 		name := fmt.Sprintf("%032d", len(names)) // the longest possible name (P-21)
 		if size += len(name) + 1; size+len(last)+1 > longest {
 			break
@@ -94,7 +94,7 @@ func longLine(t *conform.ClientT) {
 	prompt := promptOf(t.Screen())
 	asks(t, p, usersID, "users", "users")
 	t.Note("A program that reads byte by byte is slow. It has %v.", slowness*t.Timeout())
-	for part := range slices.Chunk([]byte("users "+strings.Join(names, " ")+"\n"), 64<<10) {
+	for part := range slices.Chunk([]byte(listOf(p, names...)+"\n"), 64<<10) {
 		p.SendParts(string(part)) // each has its own timeout
 	}
 	isBack := func() bool {

@@ -71,6 +71,7 @@ func login(t *conform.ClientT) {
 	name := t.Name("deWitt") // any change of case shows
 	t.Choose("login", name)
 	p.Expect(sends("login " + name).Because(func(got string) string { return cmp.Or(whyEncoded(got), whyOther(got, "login ", name)) }))
+	p.Name = name
 	p.Send("loginok")
 	t.Note("The client must send nothing more by itself, except queries.")
 	if line, ok := afterQueries(t, p, conform.Silence, ""); ok {
@@ -90,7 +91,7 @@ func surveyLogin(t *conform.ClientT) {
 	if t.Manages(func() {
 		for range 2 { // the second one shows that the program has read the answer
 			asksSomehow(t, p, "login", user(t))
-			p.Send("loginok")
+			reply(t, p, "loginok")
 		}
 	}) {
 		t.Overlook(conform.Habit{Says: "the wrong login"})

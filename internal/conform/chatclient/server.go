@@ -3,6 +3,7 @@ package chatclient
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,34 +68,55 @@ func accept(t *conform.ClientT, who string) *conform.Peer {
 // skip empty lines and everything at the end.
 func arrival(t *conform.ClientT, who string) *conform.Peer {
 	p := t.Accept(who)
+	p.Name = "Anonymous1" // of the program, for lists of users
 	p.PassOver(isBlank)
-	p.Answer(func(line string) (string, bool) { return unexpected(t, strings.TrimSpace(line)) })
+	p.Answer(func(line string) (string, bool) { return unexpected(t, p, strings.TrimSpace(line)) })
 	p.Ignore()
 	return p
 }
 
 // unexpected returns the answer to a command that no check expects, if a correct program
 // may send it.
-func unexpected(t *conform.ClientT, command string) (answer string, ok bool) {
+func unexpected(t *conform.ClientT, p *conform.Peer, command string) (answer string, ok bool) {
 	switch command {
 	case "sync", "async":
 		return "modeok", true
 	case "login " + t.Key("login", user(t)): // after a refusal, it asks for a name instead of showing its menu
 		return "loginerr " + taken, true
 	}
-	answer, ok = queries[command]
-	return answer, ok
+	return answerToQuery(p, command)
 }
 
 // queries are the commands that a program may send at any time, with their answers. For example,
 // it lists the users before it asks for a recipient. No answer reveals a hidden command.
 var queries = map[string]string{
 	"inbox": "inbox 0",
-	"users": "users Anonymous1",
+	"users": "users", // see listOf
 	"help":  "supported login msg privmsg sync async inbox help",
 }
 
 func isQuery(line string) bool { return queries[strings.TrimSpace(line)] != "" }
+
+func answerToQuery(p *conform.Peer, line string) (answer string, ok bool) {
+	if answer, ok = queries[strings.TrimSpace(line)]; answer == "users" {
+		answer = listOf(p)
+	}
+	return answer, ok
+}
+
+// listOf returns the answer to `users`. The program's own name is in the middle of it (P-55).
+// So a program that drops an end of a longer list loses another name.
+func listOf(p *conform.Peer, others ...string) string {
+	return "users " + strings.Join(slices.Insert(slices.Clone(others), len(others)/2, p.Name), " ")
+}
+
+// reply sends an answer. After `loginok`, the program has its user's name.
+func reply(t *conform.ClientT, p *conform.Peer, answer string) {
+	if answer == "loginok" {
+		p.Name = user(t)
+	}
+	p.Send(answer)
+}
 
 // afterQueries is [conform.Peer.Line] for the first line that is not a query, or is the chosen one.
 // It answers the others.
@@ -112,7 +134,7 @@ const unsupported = "cmderr command not supported"
 
 // answer answers any command, because each one has an answer (P-43).
 func answer(t *conform.ClientT, p *conform.Peer, line string) {
-	said, ok := unexpected(t, strings.TrimSpace(line))
+	said, ok := unexpected(t, p, strings.TrimSpace(line))
 	if !ok {
 		said = unsupported
 	}
@@ -188,7 +210,7 @@ func requireLogin(t *conform.ClientT) {
 // logIn makes the program log in, and answers.
 func logIn(t *conform.ClientT, p *conform.Peer, answer string) {
 	asksToLogIn(t, p)
-	p.Send(answer)
+	reply(t, p, answer)
 }
 
 func asksToLogIn(t *conform.ClientT, p *conform.Peer) {

@@ -1,6 +1,7 @@
 package chatclient_test
 
 import (
+	"slices"
 	"testing"
 
 	"parley/internal/conform"
@@ -8,7 +9,7 @@ import (
 
 // styled is a part of a client, with the style that its argument names. It shows refusals in its own words.
 const styled = `
-import contextlib, socket, sys, time
+import contextlib, socket, sys, textwrap, time
 style, state, blocked_until, last = sys.argv[1], "anonymous", 0, ""
 def ask(command):
     global is_behind
@@ -23,6 +24,11 @@ def ask(command):
             line += byte
     conn.settimeout(None)
     return line.decode().strip()
+def users():
+    names = ask("users").split()[1:]
+    if style == "lists the others":
+        names.remove(name)
+    return names
 def refusal(name, is_taken):
     if style == "more for one reason":
         return "Refused." + "\nUse letters." * (not is_taken)
@@ -33,7 +39,11 @@ def refusal(name, is_taken):
 while choice := input("> "):
     if choice == "1":
         conn = socket.create_connection((sys.argv[2], sys.argv[3]))
-        ask("sync")
+        answer = ask("sync")
+        if style == "translates a full server" and answer != "modeok":
+            print("No room." if "full" in answer else "Failed.")
+        if style == "hides a full server" and answer != "modeok":
+            print("Failed." if answer else "Lost.")
     elif choice == "2":
         conn.close()
     elif choice == "3" and is_behind: # it shows an old answer before the new one is sent
@@ -64,14 +74,60 @@ while choice := input("> "):
         elif style != "hides a missing inbox":
             print("No inbox.")
     elif choice == "5":
+        if style == "lists the others":
+            users()
         print(ask("privmsg " + input("To: ") + " " + input("Text: ")))
     elif choice == "7":
-        print(ask("users"))
+        print(*users())
+    elif choice == "8":
+        print(textwrap.fill(ask("joke"), 40 if style == "wraps words" else 10, subsequent_indent="  "))
     elif choice == "4" and (text := input("Text: ")) and time.time() > blocked_until:
         print(answer := ask("msg " + text))
         if "blocked" in answer:
             blocked_until = time.time() + int(answer.split()[-2])
 `
+
+// P-55: every list has the client's own name, also one that it asks for by itself.
+func TestClientFindsItselfAmongTheUsers(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{
+		Programs: started(t, "python3", "-c", styled, "lists the others", "{host}", "{port}"), Step: 9, Seed: 1,
+		Only: []string{"client-users", "client-users-many", "client-private", "client-private-refused"},
+	}
+	for _, r := range run(t, opts).Results {
+		if slices.Contains(opts.Only, r.Check.ID) && (r.Status == conform.Failed || r.Status == conform.Skipped) {
+			t.Error(describe(r))
+		}
+	}
+}
+
+func TestWrappedAndTranslatedTexts(t *testing.T) {
+	for style, c := range map[string]struct {
+		check string
+		fails bool
+	}{
+		"wraps words":              {"client-joke", false},
+		"shows word by word":       {"client-joke", true},
+		"translates a full server": {"client-server-full", false},
+		"hides a full server":      {"client-server-full", true},
+	} {
+		t.Run(style, func(t *testing.T) {
+			t.Parallel()
+			judged(t, style, c.check, c.fails, conform.Options{Dialect: conform.DialectParley})
+		})
+	}
+}
+
+// judged runs one check on the client with a style.
+func judged(t *testing.T, style, check string, fails bool, opts conform.Options) {
+	t.Helper()
+	opts.Programs, opts.Seed, opts.Only = started(t, "python3", "-c", styled, style, "{host}", "{port}"), 1, []string{check}
+	for _, r := range run(t, opts).Results {
+		if r.Check.ID == check && (r.Status == conform.Skipped || (r.Status == conform.Failed) != fails) {
+			t.Error(describe(r))
+		}
+	}
+}
 
 func TestStyles(t *testing.T) {
 	for style, c := range map[string]struct {
@@ -95,12 +151,7 @@ func TestStyles(t *testing.T) {
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
-			opts := conform.Options{Programs: started(t, "python3", "-c", styled, style, "{host}", "{port}"), Step: 9, Seed: 1, Only: []string{c.check}}
-			for _, r := range run(t, opts).Results {
-				if r.Check.ID == c.check && (r.Status == conform.Skipped || (r.Status == conform.Failed) != c.fails) {
-					t.Error(describe(r))
-				}
-			}
+			judged(t, style, c.check, c.fails, conform.Options{Step: 9})
 		})
 	}
 }

@@ -91,7 +91,7 @@ func sync(t *conform.ClientT) {
 func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string) bool {
 	t.Note("“sync” does not come. If the client works without it, the other checks can continue.")
 	name := user(t)
-	p.Answer(func(line string) (string, bool) { return queries[strings.TrimSpace(line)], isQuery(line) }) // not a late sync
+	p.Answer(func(line string) (string, bool) { return answerToQuery(p, line) }) // not a late sync
 	t.Choose("login", name)
 	if line, ok := p.Line(t.Timeout()); ok && sends("login "+name).Is(line) {
 		if p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
@@ -340,13 +340,32 @@ func answerToSync(t *conform.ClientT, answer string) (shown string) {
 }
 
 func serverFull(t *conform.ClientT) {
+	shown, found := turnedAway(t, "cmderr server full\n", "server full")
+	connectsAgain(t)
+	if found {
+		return
+	}
+	t.Note("The program may use its own words. For comparison, new copies of it get another error, and no answer.")
+	for _, other := range []string{unsupported + "\n", ""} {
+		usual := ""
+		t.Manages(func() { usual, _ = turnedAway(t, other, "") })
+		if own(shown, usual) == "" {
+			t.Fail(conform.NotShown, "to show "+conform.Quote("server full"), "it showed nothing that it does not show after %s and EOF", conform.Quote(other))
+		}
+	}
+}
+
+// turnedAway starts the program, answers its sync with data, and ends the connection. It returns what
+// the program shows, and whether text is a part of that.
+func turnedAway(t *conform.ClientT, data, text string) (shown string, found bool) {
 	t.StartProgram()
 	from := whenSettled(t)
 	p := accept(t, us)
 	asksForSync(t, p)
-	p.Send("cmderr server full")
+	p.SendParts(data)
 	p.HalfClose()
-	t.Shows(from, "server full")
+	_, found = t.Finds(from, text)
+	whenSettled(t)
 	p.Close()
-	connectsAgain(t)
+	return t.Screen()[from:], found
 }

@@ -53,8 +53,8 @@ func listsToo(t *conform.ClientT, p *conform.Peer, name string) {
 	p.Answer(func(line string) (string, bool) {
 		command := strings.TrimSpace(line)
 		if command == "users" {
-			return queries[command] + " " + name, true
+			return listOf(p, name), true
 		}
-		return unexpected(t, command)
+		return unexpected(t, p, command)
 	})
 }

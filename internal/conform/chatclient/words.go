@@ -24,7 +24,7 @@ func react(t *conform.ClientT, p *conform.Peer, ask func(), answer string) react
 	ask()
 	answered := len(t.Screen())
 	p.LetRead() // the rest of an earlier answer; otherwise chance decides whether this one joins it
-	p.Send(answer)
+	reply(t, p, answer)
 	t.Settled(answered)
 	return reaction{t.Screen()[from:], t.Screen()[answered:]}
 }
@@ -52,7 +52,7 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 	t.Note("The next attempt succeeds.")
 	if t.ByHand() {
 		ask()
-		p.Send(accepted)
+		reply(t, p, accepted)
 		return
 	}
 	right := react(t, p, ask, accepted)

@@ -33,6 +33,7 @@ type lines struct {
 	skipping bool // until the end of a long line
 	keepCR   bool
 	hasty    bool              // forgets the beginning of a line after five seconds
+	ahead    int               // bytes that it counts for an unfinished line before they have come
 	inRunes  bool              // measures a complete line in characters
 	free     string            // characters that do not count at the end of a line
 	refused  func([]byte) bool // knows the beginnings that need no LF; nil after the first line
@@ -52,7 +53,7 @@ func (l *lines) next() (string, error) {
 			line := string(l.buf)
 			l.buf = nil
 			return line, nil
-		case end < 0 && len(l.buf) > maxLine:
+		case end < 0 && len(l.buf)+l.ahead > maxLine:
 			l.buf, l.refused, l.afterLF = l.buf[len(l.buf)-len("/ HTTP/1.1\r"):], nil, nil
 			if !l.skipping {
 				l.skipping = true
@@ -113,7 +114,7 @@ func (l *lines) length(line string) int {
 // read reads one segment.
 func (l *lines) read() error {
 	began := time.Now()
-	segment, err := readSegment(l.conn, 4096)
+	segment, err := readSegment(l.conn, 5000) // no divisor of the limit, so only a client can end a read there
 	if l.hasty && time.Since(began) > 5*time.Second {
 		l.buf = nil
 	}
@@ -166,6 +167,8 @@ func linesOf(conn net.Conn, f flaws) source {
 		return readingOn(l)
 	case f.has("forgets-a-slow-line"):
 		l.hasty = true
+	case f.has("refuses-at-the-limit"):
+		l.ahead = 1
 	case f.has("keeps-the-cr"):
 		l.keepCR = true
 	}

@@ -12,6 +12,7 @@ var chatFlaws = []flaw{
 	{"buffer-of-10", proto.P6, "cut-unknown", "takes the result of a read for a line, up to 10 bytes"},
 	{"counts-characters", proto.P8, "line-too-long", "limits the characters of a line instead of its bytes"},
 	{"counts-no-spaces", proto.P8, "line-too-long", "removes the spaces at its end before it measures a line"},
+	{"refuses-at-the-limit", proto.P8, "line-too-long", "refuses a line of exactly 16,384 bytes if its LF has not arrived yet"},
 	{"counts-no-cr", proto.P8, "line-too-long", "removes the CR before it measures a line"},
 	{"private-of-8-kib", proto.P8, "longest-line-anywhere", "refuses a private message of more than 8 KiB"},
 	{"inbox-cuts-lines", proto.P8, "longest-line-anywhere", "stores only 16,384 bytes of a line in the inbox, although the sender's name makes it longer"},
