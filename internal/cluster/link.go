@@ -194,8 +194,9 @@ func (l *link) applyAtPace(entries <-chan Entry, apply func(Entry) int) (next ui
 	for e := range entries {
 		newest, backlog := l.applyAll(e, entries, apply)
 		next = newest.Sequence + 1
-		if d := p.pause(time.Now(), newest, len(entries), backlog); d > 0 && !l.pause(d) {
-			for range entries { // the next link delivers them, at its pace
+		if d := p.pause(time.Now(), newest, len(entries), backlog); d > 0 && !l.pause(d) || l.ctx.Err() != nil {
+			// The next link delivers them. It must begin now, because nobody renews the lease meanwhile.
+			for range entries {
 			}
 		}
 	}
@@ -210,12 +211,14 @@ const atOnce = 64 << 10
 // writes. It returns the last of them, and the sum of what apply has returned.
 func (l *link) applyAll(e Entry, behind <-chan Entry, apply func(Entry) int) (_ Entry, backlog int) {
 	l.room.opts.DoInTurn("", func() (size int) {
-		backlog += apply(e)
-		for size = len(e.Value); len(behind) > 0 && size < atOnce; size += len(e.Value) {
-			e = <-behind
+		for {
+			e.Pending = max(e.Pending, uint64(len(behind))) // NATS may have got them after it sent e
 			backlog += apply(e)
+			if size += len(e.Value); len(behind) == 0 || size >= atOnce {
+				return size
+			}
+			e = <-behind
 		}
-		return size
 	})
 	return e, backlog
 }

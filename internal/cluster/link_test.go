@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,4 +24,52 @@ func TestEveryCountsTheTimeOfASlowCall(t *testing.T) {
 			t.Errorf("%d calls in 10 s, want 3", calls)
 		}
 	})
+}
+
+// fetched returns a link, and n entries that wait for its loop. NATS had no later one when it sent each.
+func fetched(t *testing.T, n int) (*link, <-chan Entry) {
+	l := &link{room: &Room{opts: Options{DoInTurn: func(_ string, f func() int) { f() }}}}
+	l.ctx, l.fail = context.WithCancelCause(t.Context())
+	entries := make(chan Entry, n)
+	for i := range n {
+		entries <- Entry{Sequence: uint64(i + 1), Value: make([]byte, atOnce)}
+	}
+	close(entries)
+	return l, entries
+}
+
+// The next link waits for this one, and nobody renews the lease meanwhile.
+func TestEndedLinkLeavesItsBacklog(t *testing.T) {
+	l, entries := fetched(t, 10)
+	next := l.applyAtPace(entries, func(Entry) int {
+		l.fail(errPartitioned)
+		return 0
+	})
+	if next != 2 {
+		t.Errorf("it has applied %d entries, want 1", next-1)
+	}
+}
+
+func TestFetchedEntriesCountAsLag(t *testing.T) {
+	l, entries := fetched(t, 3)
+	var lags []uint64
+	l.applyAtPace(entries, func(e Entry) int {
+		lags = append(lags, e.Pending)
+		return 0
+	})
+	if !slices.Equal(lags, []uint64{2, 1, 0}) {
+		t.Errorf("got %v", lags)
+	}
+}
+
+func TestSlowNodeDoesNotBlameNATS(t *testing.T) {
+	for moves, want := range map[uint64]string{0: "NATS does not deliver", 1: "too far behind"} {
+		synctest.Test(t, func(t *testing.T) {
+			l, _ := fetched(t, 0)
+			time.AfterFunc(time.Second, func() { l.applied.move(moves) })
+			if err := l.await(&l.applied, 2); err == nil || !strings.Contains(context.Cause(l.ctx).Error(), want) {
+				t.Errorf("got %v, want %q", context.Cause(l.ctx), want)
+			}
+		})
+	}
 }

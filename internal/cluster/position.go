@@ -81,10 +81,15 @@ func (l *link) reached(p *position, at uint64, within time.Duration) bool {
 // await waits until a position is at least at, which NATS has acknowledged. If that takes too
 // long, the link ends. The error is errPartitioned.
 func (l *link) await(p *position, at uint64) error {
-	if l.reached(p, at, Patience) {
+	before := p.now()
+	switch {
+	case l.reached(p, at, Patience):
 		return nil
+	case p.now() > before:
+		l.fail(errors.New("this node is too far behind: it is overloaded, or NATS delivers slowly"))
+	default:
+		l.fail(errors.New("NATS does not deliver what it has acknowledged"))
 	}
-	l.fail(errors.New("NATS does not deliver what it has acknowledged"))
 	return errPartitioned
 }
 

@@ -150,7 +150,7 @@ func registerCluster(r registry, room *cluster.Room) {
 		_, users := room.Others()
 		return users
 	})
-	r.gauge("parley_cluster_lag_blocks", "Blocks of public messages that NATS has and this node has not delivered yet.",
+	r.gauge("parley_cluster_lag_blocks", "Blocks of public messages that NATS has and this node has not delivered yet, at least.",
 		func() int { return int(room.Lag()) })
 	r.counter("parley_cluster_received_blocks_total", "Blocks of public messages received from NATS, including the node's own.",
 		stats.Heard.Load)
