@@ -54,6 +54,16 @@ func (t *ServerT) UpTo(n int, what string) iter.Seq[int] {
 	})
 }
 
+// UpTo is [ServerT.UpTo] for a client, which gets twice the time: many pause after each action.
+func (t *ClientT) UpTo(n int, what string) iter.Seq[int] {
+	if t.ByHand() {
+		return t.count(n, 0, nil) // a person has no limit
+	}
+	return t.count(n, 0.5, func(done int) {
+		t.Remark("the program is slow, so the check used only %d of %d %s; look for a sleep, or raise --timeout", done, n, what)
+	})
+}
+
 // AllOf is [ServerT.UpTo] for a check that proves nothing with fewer, and fails instead.
 func (t *ServerT) AllOf(n int, what string) iter.Seq[int] {
 	return t.count(n, 1, func(done int) {

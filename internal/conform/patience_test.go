@@ -96,3 +96,31 @@ func TestSlowToAccept(t *testing.T) {
 		}
 	})
 }
+
+// unheard has programs that never connect, so its listener needs no socket.
+type unheard struct {
+	scripted
+	closed chan struct{}
+}
+
+func (u unheard) Listen(context.Context) (net.Listener, error) { return u, nil }
+func (u unheard) Accept() (net.Conn, error)                    { <-u.closed; return nil, net.ErrClosed }
+func (u unheard) Close() error                                 { close(u.closed); return nil }
+func (unheard) Addr() net.Addr                                 { return new(net.TCPAddr) }
+
+func TestLongLoopOfAClient(t *testing.T) {
+	for pause, want := range map[time.Duration]int{time.Second / 2: 32, 2 * time.Second: 6} {
+		synctest.Test(t, func(t *testing.T) {
+			done := 0
+			r := runClient(t, unheard{func(p *scriptedProgram) { menu(p, nil) }, make(chan struct{})}, func(t *conform.ClientT) {
+				for range t.UpTo(32, "splits") {
+					t.Pause(pause)
+					done++
+				}
+			})
+			if done != want || (r.Status == conform.Remark) != (want < 32) {
+				t.Errorf("%v: %s after %d splits: %s", pause, r.Status, done, r.Message)
+			}
+		})
+	}
+}

@@ -18,14 +18,18 @@ const (
 
 func (s *search) isDone(screen string) bool {
 	for len(s.texts) > 0 {
-		rest, text := screen[s.at:], s.texts[0]
-		if !strings.Contains(rest, text) && (!strings.Contains(text, " ") || !strings.Contains(unwrap(rest), text)) {
+		if text := s.texts[0]; !IsOn(screen[s.at:], text) {
 			s.at = max(s.at, len(screen)-len(text)-maxMargins)
 			return false
 		}
 		s.texts, s.at = s.texts[1:], s.from
 	}
 	return true
+}
+
+// IsOn reports whether a screen has a text, perhaps wrapped at its spaces.
+func IsOn(screen, text string) bool {
+	return strings.Contains(screen, text) || strings.Contains(text, " ") && strings.Contains(unwrap(screen), text)
 }
 
 // unwrap joins each row that may be wrapped to the next one, with one space.
@@ -35,7 +39,7 @@ func unwrap(screen string) string {
 	for row := range strings.Lines(screen) {
 		long := len(row) > minWrapped
 		if wrapped {
-			row = strings.TrimLeft(row, " ")
+			row = strings.TrimLeft(row, " \t")
 		}
 		if wrapped = long && strings.HasSuffix(row, "\n"); wrapped {
 			row = strings.TrimRight(row, " \n") + " "

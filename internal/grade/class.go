@@ -97,7 +97,7 @@ func (g *Grade) Remark() string {
 		notes = append(notes, g.blocker())
 	}
 	if g.Late {
-		notes = append(notes, "if run calls a build tool, move that to build: it may start too slowly")
+		notes = append(notes, "if run calls a build tool, move that to build: it may start too slowly, or the program may sleep often")
 	}
 	if warning := g.warning(); warning != "" {
 		notes = append(notes, warning)

@@ -65,12 +65,12 @@ func surveyUsers(t *conform.ClientT) {
 func usersMany(t *conform.ClientT) {
 	p := loggedIn(t)
 	var names []string
-	for i := range 100 {
+	for i := range 99 { // and the program's own
 		names = append(names, t.Name(fmt.Sprintf("user%d", i)))
 	}
 	shown := names
 	if t.ByHand() {
-		shown = []string{names[0], names[99]}
+		shown = []string{names[0], names[98]}
 	}
 	lists(t, p, names, shown)
 }

@@ -3,6 +3,7 @@ package chatclient
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,12 +120,14 @@ func loginRefused(t *conform.ClientT) {
 func segments(t *conform.ClientT) {
 	p := connected(t)
 	const answer = "loginerr " + taken + "\n"
-	places := append([]int{len("loginerr username al")}, t.Rand.Perm(len(answer)-1)...)
+	// A slow program only gets the first places: before the LF, within the first word, and around its space.
+	places := []int{len("loginerr username al"), len(answer) - 2, len("log"), len("loginerr") - 1, len("loginerr")}
+	places = append(places, slices.DeleteFunc(t.Rand.Perm(len(answer)-1), func(i int) bool { return slices.Contains(places, i) })...)
 	if t.ByHand() {
 		places = places[:2]
 	}
-	for _, i := range places {
-		before, after := answer[:i+1], answer[i+1:]
+	for i := range t.UpTo(len(places), "splits") {
+		before, after := answer[:places[i]+1], answer[places[i]+1:]
 		from := len(t.Screen())
 		asksToLogIn(t, p)
 		p.SendParts(before, after)

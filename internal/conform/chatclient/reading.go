@@ -222,7 +222,7 @@ func inboxSegments(t *conform.ClientT) {
 	readsOn(t, p)
 }
 
-const porridge = "blåbærgrøt-på-lørdag-"
+const porridge = "blåbærgrøt_på_lørdag_" // a program may wrap a text at a hyphen
 
 func inboxUTF8(t *conform.ClientT) {
 	p := loggedIn(t)

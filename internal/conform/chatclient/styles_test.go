@@ -43,7 +43,7 @@ while choice := input("> "):
         if style == "translates a full server" and answer != "modeok":
             print("No room." if "full" in answer else "Failed.")
         if style == "hides a full server" and answer != "modeok":
-            print("Failed." if answer else "Lost.")
+            print("No sync." if "not supported" in answer else "Failed." if answer else "Lost.")
     elif choice == "2":
         conn.close()
     elif choice == "3" and is_behind: # it shows an old answer before the new one is sent
@@ -66,6 +66,11 @@ while choice := input("> "):
             print("Unexpected:", answer)
             assert style != "crashes at cmderr"
             conn.close()
+    elif choice == "6" and style == "wraps the inbox":
+        conn.sendall(b"inbox\n")
+        lines = conn.makefile(encoding="utf-8")
+        for _ in range(int(lines.readline().split()[1])):
+            print(textwrap.fill("Message: " + lines.readline(), 50))
     elif choice == "6":
         if style == "syncs before the inbox":
             ask("sync")
@@ -80,7 +85,7 @@ while choice := input("> "):
     elif choice == "7":
         print(*users())
     elif choice == "8":
-        print(textwrap.fill(ask("joke"), 40 if style == "wraps words" else 10, subsequent_indent="  "))
+        print(textwrap.fill(ask("joke"), 40 if style == "wraps words" else 10, subsequent_indent="\t"))
     elif choice == "4" and (text := input("Text: ")) and time.time() > blocked_until:
         print(answer := ask("msg " + text))
         if "blocked" in answer:
@@ -107,6 +112,7 @@ func TestWrappedAndTranslatedTexts(t *testing.T) {
 		fails bool
 	}{
 		"wraps words":              {"client-joke", false},
+		"wraps the inbox":          {"client-inbox-utf8", false},
 		"shows word by word":       {"client-joke", true},
 		"translates a full server": {"client-server-full", false},
 		"hides a full server":      {"client-server-full", true},

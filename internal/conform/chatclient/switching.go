@@ -137,7 +137,7 @@ func showsAtOnce(t *conform.ClientT, p *conform.Peer, from int, text string) boo
 func showsBoth(t *conform.ClientT, from int, message, answer string) bool {
 	return t.Await(t.Timeout(), func() bool {
 		shown := t.Screen()[from:]
-		return strings.Contains(shown, message) && strings.Contains(shown, answer)
+		return conform.IsOn(shown, message) && conform.IsOn(shown, answer)
 	})
 }
 
@@ -346,13 +346,14 @@ func serverFull(t *conform.ClientT) {
 		return
 	}
 	t.Note("The program may use its own words. For comparison, new copies of it get another error, and no answer.")
-	for _, other := range []string{unsupported + "\n", ""} {
+	for _, other := range []string{"cmderr address not allowed\n", ""} {
 		usual := ""
 		t.Manages(func() { usual, _ = turnedAway(t, other, "") })
 		if own(shown, usual) == "" {
 			t.Fail(conform.NotShown, "to show "+conform.Quote("server full"), "it showed nothing that it does not show after %s and EOF", conform.Quote(other))
 		}
 	}
+	t.Remark("it does not show the server's words, %s", conform.Quote("server full"))
 }
 
 // turnedAway starts the program, answers its sync with data, and ends the connection. It returns what
