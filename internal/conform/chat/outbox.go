@@ -105,9 +105,8 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 		began = append(began, time.Now())
 		refused := send(published/round, reader)
 		if published += round; refused > 0 {
-			if end = wasBusy; time.Since(began[0]) < stalling/2 { // else the server may disconnect it for its silence
-				catchesUp(t, reader, published/floodLine-refused)
-			}
+			end = wasBusy
+			catchesUp(t, alice, reader, published/floodLine-refused, began[0])
 			break
 		}
 		var patience time.Duration
@@ -141,7 +140,8 @@ func readsToTheEnd(t *conform.ServerT, reader *conform.Peer) (arrived int, end o
 }
 
 // catchesUp lets a busy reader read. It must get only the accepted messages, and then be busy no more.
-func catchesUp(t *conform.ServerT, reader *conform.Peer, accepted int) {
+// On a slow machine, the server may have disconnected it, because it has read nothing since silent.
+func catchesUp(t *conform.ServerT, witness, reader *conform.Peer, accepted int, silent time.Time) {
 	other := t.Login(reader.Who + "other")
 	other.Ignore()
 	if whisperAll(t, reader.Who+"first", other, []string{t.Text("hi")}) > 0 {
@@ -150,11 +150,21 @@ func catchesUp(t *conform.ServerT, reader *conform.Peer, accepted int) {
 	other.Leave()
 	t.Note("The client %s reads now.", reader.Who)
 	reader.Read()
+	mayBeGone := time.Since(silent) >= stalling/2
 	for got := 0; got < accepted; {
-		line := reader.Expect(conform.Want{Says: "each private message with `msgok`", Is: func(string) bool { return true }})
+		line, ok := reader.Line(t.Timeout())
+		switch {
+		case !ok && mayBeGone:
+			return
+		case !ok:
+			line = reader.Expect(conform.Want{Says: "each private message with `msgok`", Is: func(string) bool { return true }})
+		}
 		if strings.HasPrefix(line, "privmsg ") {
 			got++
 		}
+	}
+	if mayBeGone && !slices.Contains(namesAsked(witness), reader.Name) {
+		return
 	}
 	if slices.ContainsFunc(hears(t, reader), func(line string) bool { return strings.HasPrefix(line, "privmsg ") }) {
 		t.Fail(conform.ExtraLine, "no private message that was refused", "%s got more than %d", reader.Who, accepted)
