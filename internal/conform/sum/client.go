@@ -116,8 +116,9 @@ var scriptChecks = []*conform.Check{
 		Hint:  "The client does not read the answer, or does not print it.",
 		TestClient: func(t *conform.ClientT) {
 			p, sum := asked(t)
+			from := beforeAnswer(t)
 			p.Send(sum)
-			t.Shows(0, sum)
+			t.Shows(from, sum)
 			p.Ignore()
 		},
 	},
@@ -133,8 +134,9 @@ var scriptChecks = []*conform.Check{
 			if time.Since(answered) < time.Second {
 				t.Remark("it does not wait a few seconds before bla+bla")
 			}
+			from := beforeAnswer(t)
 			p.Send("error")
-			t.Shows(0, "error")
+			t.Shows(from, "error")
 			if _, ok := p.Line(patience); !ok {
 				t.NotCrashed("") // what it showed may be an exception
 			}
@@ -156,15 +158,17 @@ var answerChecks = []*conform.Check{
 		Hint:  "The client takes the result of one recv() or read() for one answer. Read until there is a newline.",
 		TestClient: func(t *conform.ClientT) {
 			p, sum := asked(t)
+			from := beforeAnswer(t)
 			p.SendParts(sum[:1])
 			if p.LetRead(); p.PeerHasUnread() {
 				t.Pause(sleepy)
 			}
 			p.Send(sum[1:])
-			t.ShowsOr(whyPart(sum[:1]), 0, sum)
+			t.ShowsOr(whyPart(sum[:1]), from, sum)
 			needsWrongRequest(t, p)
+			from = beforeAnswer(t)
 			p.SendParts("er", "ror\n")
-			t.ShowsOr(whyPart("er"), 0, "error")
+			t.ShowsOr(whyPart("er"), from, "error")
 			p.Ignore()
 		},
 	},
@@ -197,6 +201,13 @@ func asked(t *conform.ClientT) (p *conform.Peer, sum string) {
 	p = start(t)
 	p.PassOver(func(line string) bool { return line == "" }) // sumclient-line-end covers them
 	return p, mustSum(request.FindStringSubmatch(p.Expect(aRequest()))[1])
+}
+
+// beforeAnswer returns the length of the screen. The text so far is no answer, but may look
+// like one: the expected sum, or a part of an address.
+func beforeAnswer(t *conform.ClientT) int {
+	t.Let(conform.Gap) // a program often prints a request after it has sent it
+	return len(t.Screen())
 }
 
 // await expects a line of the script. The client may wait before it.

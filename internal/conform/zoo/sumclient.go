@@ -51,6 +51,9 @@ func sumClient(planted flaws) clientFunc {
 // script is the assignment's test.
 func (a *asker) script(ctx context.Context) error {
 	x, y := 10+rand.IntN(90), 10+rand.IntN(90)
+	if a.has("sumclient-shows-nothing") {
+		fmt.Fprintln(a.out, "expecting", x+y)
+	}
 	if err := a.ask(fmt.Sprintf("%d+%d", x, y)); err != nil {
 		return err
 	}
@@ -145,7 +148,7 @@ var sumClientFlaws = []flaw{
 	{"sumclient-sends-two-newlines", proto.P2, "sumclient-line-end", "sends two newlines after each request"},
 	{"sumclient-adds-spaces", proto.S1, "sumclient-asks", "sends 2 + 3 instead of 2+3"},
 	{"sumclient-writes-a-bom", proto.S1, "sumclient-asks", "sends a byte order mark before each request"},
-	{"sumclient-shows-nothing", proto.S1, "sumclient-shows-sum", "does not show the sum"},
+	{"sumclient-shows-nothing", proto.S1, "sumclient-shows-sum", "shows the sum that it expects, but not the answer"},
 	{"sumclient-does-not-wait", proto.S1, "sumclient-waits", "does not wait for answers"},
 	{"sumclient-knows-no-error", proto.S2, "sumclient-error", "does not send bla+bla"},
 	{"sumclient-dies-at-the-error", proto.S2, "sumclient-error", "converts the word error to a number, which ends it"},
