@@ -106,35 +106,6 @@ func TestClientFindsItselfAmongTheUsers(t *testing.T) {
 	}
 }
 
-func TestWrappedAndTranslatedTexts(t *testing.T) {
-	for style, c := range map[string]struct {
-		check string
-		fails bool
-	}{
-		"wraps words":              {"client-joke", false},
-		"wraps the inbox":          {"client-inbox-utf8", false},
-		"shows word by word":       {"client-joke", true},
-		"translates a full server": {"client-server-full", false},
-		"hides a full server":      {"client-server-full", true},
-	} {
-		t.Run(style, func(t *testing.T) {
-			t.Parallel()
-			judged(t, style, c.check, c.fails, conform.Options{Dialect: conform.DialectParley})
-		})
-	}
-}
-
-// judged runs one check on the client with a style.
-func judged(t *testing.T, style, check string, fails bool, opts conform.Options) {
-	t.Helper()
-	opts.Programs, opts.Seed, opts.Only = started(t, "python3", "-c", styled, style, "{host}", "{port}"), 1, []string{check}
-	for _, r := range run(t, opts).Results {
-		if r.Check.ID == check && (r.Status == conform.Skipped || (r.Status == conform.Failed) != fails) {
-			t.Error(describe(r))
-		}
-	}
-}
-
 func TestStyles(t *testing.T) {
 	for style, c := range map[string]struct {
 		check string
@@ -154,10 +125,26 @@ func TestStyles(t *testing.T) {
 		"out of step":            {"client-segments", true},
 		"impatient":              {"client-late-answer", true},
 		"until silence":          {"client-byte-by-byte", true},
+
+		"wraps words":              {"client-joke", false},
+		"wraps the inbox":          {"client-inbox-utf8", false},
+		"shows word by word":       {"client-joke", true},
+		"translates a full server": {"client-server-full", false},
+		"hides a full server":      {"client-server-full", true},
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
-			judged(t, style, c.check, c.fails, conform.Options{Step: 9})
+			opts := conform.Options{
+				Programs: started(t, "python3", "-c", styled, style, "{host}", "{port}"), Dialect: conform.DialectParley, Seed: 1, Only: []string{c.check},
+			}
+			if c.check != "client-joke" && c.check != "client-server-full" { // the course requires neither
+				opts.Dialect, opts.Step = conform.DialectCourse, 9
+			}
+			for _, r := range run(t, opts).Results {
+				if r.Check.ID == c.check && (r.Status == conform.Skipped || (r.Status == conform.Failed) != c.fails) {
+					t.Error(describe(r))
+				}
+			}
 		})
 	}
 }
