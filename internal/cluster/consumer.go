@@ -34,6 +34,9 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 			return nil
 		}
 		e := n.entry(from, m, meta)
+		if from == Messages {
+			n.known.Store(e.Sequence + e.Pending)
+		}
 		if released, ok := n.held.Load(e.ID); ok {
 			<-released.(chan struct{}) //nolint:forcetypeassert // see hold
 		}

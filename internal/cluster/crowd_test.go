@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"context"
 	"runtime"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -236,4 +237,28 @@ func TestPartitionEndsDuringACrowd(t *testing.T) {
 		names.stuck <- struct{}{} // for the first: the other claim needs the loop
 	})
 	eventually(t, "the partition has ended", func() bool { return r.Partitioned() == nil })
+}
+
+// Entries wait for the loop of a slow node, and each knows only the backlog of its own time. The lag
+// must show how far that has grown since.
+func TestLagOfAGrowingBacklog(t *testing.T) {
+	const blocks = 20
+	nats := startNATS(t, t.TempDir(), 0)
+	turns := make(chan struct{})
+	defer close(turns)
+	wire := []byte("msg a " + strings.Repeat("x", 64<<10) + "\n") // fills a turn
+	opts := cluster.Options{Node: "slow", Do: newLoop()}
+	opts.DoInTurn = func(_ string, f func() int) {
+		size := 0
+		if opts.Do(func() { size = f() }); size == len(wire) {
+			<-turns
+		}
+	}
+	slow, fast := open(t, nats, opts), open(t, nats, cluster.Options{Node: "fast"})
+	for i := range uint64(blocks) {
+		fast.Inject(wire)
+		eventually(t, "the fetch", func() bool { return slow.Known() > i })
+	}
+	turns <- struct{}{}
+	eventually(t, "the lag after the second block", func() bool { return slow.Lag() == blocks-2 })
 }

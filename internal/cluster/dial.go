@@ -57,6 +57,7 @@ type remote struct {
 	broken  atomic.Bool            // the library has lost its connection
 	deaf    atomic.Bool            // NATS has removed a subscription of Serve, and never restores it
 	server  atomic.Pointer[string] // the address of its latest connection
+	known   atomic.Uint64          // see [NATS.Known]
 	serving *semaphore.Weighted    // see serveBytes
 	reading *semaphore.Weighted    // see maxReads
 	held    sync.Map               // by Entry.ID: a channel that Append closes; see Entry.Held
@@ -294,6 +295,7 @@ func mayPass(err error) bool {
 }
 
 func (n *remote) Connected() bool { return !n.broken.Load() && !n.deaf.Load() }
+func (n *remote) Known() uint64   { return n.known.Load() }
 func (n *remote) Server() string  { return forPeople(*n.server.Load()) }
 
 // Close waits for the requests that are being handled, and for reads.

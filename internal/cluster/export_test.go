@@ -185,6 +185,9 @@ func (p *pace) Pause(now time.Time, newest Entry, fetched, bytes int) time.Durat
 	return p.pause(now, newest, fetched, bytes)
 }
 
+// LeasePrefix begins the key of a lease.
+const LeasePrefix = leasePrefix
+
 // AnswerTime is how long the sender of a private message waits.
 const AnswerTime = answerTime
 
@@ -259,3 +262,6 @@ func (r *Room) ReconnectPause() time.Duration {
 	o := &r.remote().conn.Opts
 	return o.ReconnectWait + max(o.ReconnectJitter, o.ReconnectJitterTLS)
 }
+
+// Known is the newest block that the node has learned of.
+func (r *Room) Known() uint64 { return r.remote().Known() }

@@ -50,6 +50,7 @@ type link struct {
 
 // supervise makes a new link whenever one ends, until ctx ends.
 func (r *Room) supervise(ctx context.Context, l *link) {
+	defer r.leftovers.Wait()
 	for {
 		<-l.ctx.Done()
 		r.partition(l)
@@ -128,6 +129,8 @@ func (l *link) begin() error {
 		return context.Cause(l.ctx)
 	}
 	late.Stop()
+	r.leftovers.Wait() // the backlog may have answers to them
+	l.follow(Messages, r.delivered.now()+1, l.deliver)
 	if l.catchUp() != nil {
 		return context.Cause(l.ctx)
 	}
@@ -138,8 +141,8 @@ func (l *link) begin() error {
 	return nil
 }
 
-// attend begins to follow both logs and to answer other nodes. When it returns, the node
-// knows who is present.
+// attend begins to follow the log of names, to renew the lease and to answer other nodes. When it
+// returns, the node knows who is present.
 func (l *link) attend() error {
 	r := l.room
 	r.opts.Do(func() {
@@ -163,7 +166,6 @@ func (l *link) attend() error {
 		l.fail(err)
 		return err
 	}
-	l.follow(Messages, r.delivered.now()+1, l.deliver)
 	return nil
 }
 
@@ -212,7 +214,6 @@ const atOnce = 64 << 10
 func (l *link) applyAll(e Entry, behind <-chan Entry, apply func(Entry) int) (_ Entry, backlog int) {
 	l.room.opts.DoInTurn("", func() (size int) {
 		for {
-			e.Pending = max(e.Pending, uint64(len(behind))) // NATS may have got them after it sent e
 			backlog += apply(e)
 			if size += len(e.Value); len(behind) == 0 || size >= atOnce {
 				return size

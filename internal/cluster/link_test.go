@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -47,18 +46,6 @@ func TestEndedLinkLeavesItsBacklog(t *testing.T) {
 	})
 	if next != 2 {
 		t.Errorf("it has applied %d entries, want 1", next-1)
-	}
-}
-
-func TestFetchedEntriesCountAsLag(t *testing.T) {
-	l, entries := fetched(t, 3)
-	var lags []uint64
-	l.applyAtPace(entries, func(e Entry) int {
-		lags = append(lags, e.Pending)
-		return 0
-	})
-	if !slices.Equal(lags, []uint64{2, 1, 0}) {
-		t.Errorf("got %v", lags)
 	}
 }
 

@@ -249,3 +249,48 @@ func TestPrivateMessagesToOthersPass(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// An overloaded node needs longer for those turns than its lease lasts. Its users must retain their names.
+//
+// Rules: P-26
+func TestLeaseIsRenewedDuringTheTurns(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	over, end := context.WithCancel(t.Context())
+	defer end()
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Node: "one", Do: newLoop()}
+	var links, leases atomic.Int64
+	wire := []byte("msg a late\n")
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		if links.Add(1) > 1 {
+			return leaseCounter{conn, &leases}, err
+		}
+		return &jam{NATS: conn, over: ctx.Done()}, err
+	}
+	opts.DoInTurn = func(_ string, f func() int) {
+		size := 0
+		if opts.Do(func() { size = f() }); size == len(wire) { // the turn of that message does not end
+			<-over.Done()
+		}
+	}
+	one := open(t, nats, opts)
+	listener, sender := join(t, one), join(t, one)
+	one.Do(func() { one.Publish(sender.in, hub.NewBlock(wire, 1), func(int) {}) })
+	one.Interrupt()
+	eventually(t, "the next lease", func() bool { return leases.Load() > 0 })
+	end()
+	listener.hears("msg a late")
+}
+
+// leaseCounter counts the renewals of a lease.
+type leaseCounter struct {
+	cluster.NATS
+	count *atomic.Int64
+}
+
+func (c leaseCounter) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
+	if strings.HasPrefix(e.Key, cluster.LeasePrefix) {
+		c.count.Add(1)
+	}
+	return c.NATS.Append(ctx, to, e)
+}

@@ -141,7 +141,9 @@ func (r *Room) publishLocally(b *pendingBlock) {
 
 // publishPending delivers to our own members what was on its way when a link ended. Other
 // nodes may get it or not. If the log brings it later, our members are skipped.
-// The loop does not call it: all blocks at once would make slow readers of fast ones (P-71).
+//
+// It delivers them in turns, because all blocks at once would make slow readers of fast ones (P-71).
+// That can take longer than a lease lasts, so it does not wait. The loop must not call it.
 func (r *Room) publishPending() {
 	var left []*pendingBlock
 	r.opts.Do(func() {
@@ -150,23 +152,25 @@ func (r *Room) publishPending() {
 		}
 		left, r.queue = append(left, r.queue...), nil
 	})
-	for _, own := range left {
-		r.opts.DoInTurn("", func() (size int) {
-			if delete(r.queued, own.from); own.Block == nil {
-				own.reply(0)
-				return 0
-			}
-			r.publishLocally(own)
-			return len(own.Wire())
-		})
-	}
+	r.leftovers.Go(func() {
+		for _, own := range left {
+			r.opts.DoInTurn("", func() (size int) {
+				if delete(r.queued, own.from); own.Block == nil {
+					own.reply(0)
+					return 0
+				}
+				r.publishLocally(own)
+				return len(own.Wire())
+			})
+		}
+	})
 }
 
 // deliver delivers an entry of the log of messages to our own members. It returns how many
 // bytes of backlog they got.
 func (l *link) deliver(e Entry) (backlog int) {
 	r := l.room
-	r.lag = e.Pending
+	r.lag = max(l.nats.Known(), e.Sequence) - e.Sequence
 	r.Stats.Heard.Add(1)
 	at := proto.Stamp{ID: idOf(r.base, e.Sequence), Time: r.timeOf(e)}
 	if e.Sequence > r.delivered.now()+1 { // the log has dropped what our members have missed

@@ -35,7 +35,7 @@ type Entry struct {
 	Sequence uint64
 	Time     time.Time
 	Expired  bool   // deleted because its TTL has passed
-	Pending  uint64 // number of later entries, as of now
+	Pending  uint64 // number of later entries when NATS sent this one
 }
 
 // Extent describes the log of messages.
@@ -58,6 +58,9 @@ type NATS interface {
 	// begins with the newest entry of each key. The error is [ErrLost] if the log ends
 	// before the sequence, or has been replaced.
 	Follow(ctx context.Context, from Log, sequence uint64) (<-chan Entry, error)
+	// Known returns the newest sequence in the log of messages that Follow has learned of, or 0. It
+	// does not wait. [Entry.Pending] is older, because entries wait for the loop.
+	Known() uint64
 	// Read returns up to n entries of the log of messages from a sequence on; fewer if they are long.
 	Read(ctx context.Context, from uint64, n int) ([]Entry, error)
 	// Extent describes the log of messages.

@@ -30,6 +30,8 @@ type Room struct {
 	stop    func()
 	running sync.WaitGroup // the supervisor of the link
 
+	leftovers sync.WaitGroup // the goroutine of publishPending; the supervisor owns it
+
 	Stats     Stats
 	delivered position    // of our members in the log of messages
 	refused   atomic.Bool // that log has not taken a block of ours; see [link.rehearse]

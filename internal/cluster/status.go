@@ -32,8 +32,8 @@ func (r *Room) Others() (nodes, users int) {
 	return nodes, users
 }
 
-// Lag returns the number of blocks that NATS has and this node has not delivered yet. While a
-// backlog grows, it is too low: it only counts those that the node has fetched.
+// Lag returns the number of blocks that NATS has and this node has not delivered yet, as of
+// the node's latest fetch.
 func (r *Room) Lag() (blocks uint64) {
 	r.opts.Do(func() { blocks = r.lag })
 	return blocks

@@ -110,6 +110,7 @@ func (w *wire) Connected() bool {
 	return !w.away && !w.cut[w.node] && !w.gone[w.from]
 }
 
+func (w *wire) Known() uint64  { return 0 }
 func (w *wire) Server() string { return "fake" }
 func (w *wire) Close()         { w.close() }
 
