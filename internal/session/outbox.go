@@ -280,7 +280,9 @@ func (o *outbox) empty() bool { return o.queue.len() == 0 }
 
 // ready reports whether something can be sent: the outbox waits for the peer, not for
 // an answer.
-func (o *outbox) ready() bool { return !o.empty() && o.queue.oldest().place == nil }
+func (o *outbox) ready() bool {
+	return !o.empty() && (o.queue.oldest().place == nil || o.sent < len(o.queue.oldest().bytes)) // see foretell
+}
 
 // drop discards the queue and everything that is added later.
 func (o *outbox) drop(l *Limits) {

@@ -429,6 +429,24 @@ func TestEndBehindTheDisk(t *testing.T) {
 	}
 }
 
+// If the network has no room for that word, no further write follows. So the timeout must begin with it.
+//
+// Rules: P-71, P-75
+func TestUnsentProbeTimesOut(t *testing.T) {
+	for taken, runs := range map[int]bool{0: true, 2: true, len("msgok"): false} {
+		r := newRoom(t)
+		r.waits = true
+		p := r.join()
+		p.expect("stamp\nmsg one\n", "modeok")
+		p.EOF(r.now)
+		p.Probe()
+		p.Wrote(r.now, taken)
+		if got := p.Deadline().Equal(r.now.Add(r.opts.WriteTimeout)); got != runs {
+			t.Errorf("after %d bytes, the deadline is %v", taken, p.Deadline())
+		}
+	}
+}
+
 // A sender that goes on must not prolong a stop: the other members have left already.
 //
 // Rules: P-73
