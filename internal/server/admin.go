@@ -84,7 +84,9 @@ func profiles() http.Handler {
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+	mux.HandleFunc("GET /debug/pprof/trace", func(w http.ResponseWriter, _ *http.Request) { // the index links to it
+		http.Error(w, "there is no execution trace, because Go buffers it without limit for a slow reader; use profile", http.StatusNotFound)
+	})
 	running := make(chan struct{}, maxProfiles)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 { // Go would not notice that its sender has left

@@ -128,8 +128,10 @@ func TestHealth(t *testing.T) {
 	if status, body := get(t, addrs["admin"], "/debug/pprof/goroutine?debug=1"); status != http.StatusOK || !strings.Contains(body, "goroutine profile") {
 		t.Errorf("pprof: %d %.80q", status, body)
 	}
-	if status, _ := get(t, addrs["admin"], "/"); status != http.StatusNotFound {
-		t.Errorf("/: %d", status)
+	for _, path := range []string{"/", "/debug/pprof/trace"} {
+		if status, _ := get(t, addrs["admin"], path); status != http.StatusNotFound {
+			t.Errorf("%s: %d", path, status)
+		}
 	}
 }
 
