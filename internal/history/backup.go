@@ -40,8 +40,10 @@ func backup(ctx context.Context, name, to, ending string) (messages int64, err e
 	if isPartOf(name, to) || isPartOf(name, to+Old) || isInUse(to) {
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
-	if isForeign(to) {
-		return 0, fmt.Errorf("%s is not an earlier backup: choose another name, or delete that file", to)
+	for _, replaced := range []string{to, to + Old} {
+		if isForeign(replaced) {
+			return 0, fmt.Errorf("%s is not an earlier backup: choose another name, or delete that file", replaced)
+		}
 	}
 	return replace(ctx, to, name, ending, func(*os.File) error { return nil })
 }
