@@ -220,3 +220,36 @@ func TestRestOfALineIsNoTrailer(t *testing.T) {
 		t.Errorf("%s: %s; cause: %q", r.Status, r.Message, r.Cause)
 	}
 }
+
+// losingConn makes a correct server seem to lose an accepted private message, on a machine that stands
+// still for five seconds when the recipient is busy.
+type losingConn struct {
+	net.Conn
+	lost bool
+}
+
+func (c *losingConn) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte("login ")) && bytes.Contains(p, []byte("other")) {
+		defer func() { <-time.After(5 * time.Second) }()
+	}
+	return c.Conn.Write(p)
+}
+
+func (c *losingConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if i := bytes.Index(p[:n], []byte("\nprivmsg ")); i >= 0 && !c.lost {
+		c.lost = true
+		copy(p[i:], "\nmsg from")
+	}
+	return n, err
+}
+
+// After such a pause, the server may have disconnected the recipient. That is no excuse if it has not.
+func TestPauseExcusesNoLostMessage(t *testing.T) {
+	t.Parallel()
+	address := parley(t, block, func(o *server.Options) { o.WriteTimeout, o.PeerTimeout = time.Hour, time.Hour })
+	r := runAlone(t, "outbox-limit", through(address, func(c net.Conn) net.Conn { return &losingConn{Conn: c} }))
+	if r.Status != conform.Failed || !strings.Contains(r.Expected, "each private message") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}

@@ -172,7 +172,7 @@ func silentOwnsItsName(t *conform.ServerT) {
 		before := namesAsked(alice)
 		t.Dial(fmt.Sprint("bob", attempt)).Ignore()
 		t.Let(joining)
-		given := slices.DeleteFunc(namesAsked(alice), func(name string) bool { return slices.Contains(before, name) })
+		given := newNames(namesAsked(alice), before)
 		if len(given) != 1 {
 			t.Remark("`users` did not show which name the silent client has")
 			return ""

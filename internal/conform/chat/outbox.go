@@ -151,10 +151,13 @@ func catchesUp(t *conform.ServerT, witness, reader *conform.Peer, accepted int, 
 	t.Note("The client %s reads now.", reader.Who)
 	reader.Read()
 	mayBeGone := time.Since(silent) >= stalling/2
+	isGone := func() bool {
+		return mayBeGone && (reader.IsEnded() || !slices.Contains(namesAsked(witness), reader.Name))
+	}
 	for got := 0; got < accepted; {
 		line, ok := reader.Line(t.Timeout())
 		switch {
-		case !ok && mayBeGone:
+		case !ok && isGone():
 			return
 		case !ok:
 			line = reader.Expect(conform.Want{Says: "each private message with `msgok`", Is: func(string) bool { return true }})
@@ -163,7 +166,7 @@ func catchesUp(t *conform.ServerT, witness, reader *conform.Peer, accepted int, 
 			got++
 		}
 	}
-	if mayBeGone && !slices.Contains(namesAsked(witness), reader.Name) {
+	if isGone() {
 		return
 	}
 	if slices.ContainsFunc(hears(t, reader), func(line string) bool { return strings.HasPrefix(line, "privmsg ") }) {
