@@ -158,12 +158,15 @@ func EndingIn(end, says string) Habit {
 	return Habit{Says: says, Read: func(line string) string { return strings.TrimSuffix(line, end) }}
 }
 
-// Unended returns the habit of a program that sends one kind of line without its LF. The numbers in
-// it may differ.
-func Unended(line string) Habit {
-	return Habit{
-		Says:    "the missing newline after " + Quote(line),
-		Unended: regexp.MustCompile("^" + Form(line)),
+// MaxOverlooked limits the bytes of an overlooked line. Comparing it can take quadratic time, and its
+// regular expression takes hundreds of times its size.
+const MaxOverlooked = 500
+
+// OverlookUnended is [T.Overlook] for a program that sends one kind of line without its LF. The numbers
+// in it may differ.
+func (t *T) OverlookUnended(line string) {
+	if len(line) <= MaxOverlooked {
+		t.Overlook(Habit{Says: "the missing newline after " + Quote(line), Unended: regexp.MustCompile("^" + Form(line))})
 	}
 }
 

@@ -27,6 +27,19 @@ func TestLimit(t *testing.T) {
 	}
 }
 
+// The limit also holds if a check never waits, for example because it compares huge screens.
+func TestLimitWhileComputing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := conform.Options{Limit: time.Second}
+		computed := make(chan struct{})
+		defer close(computed)
+		report := runWith(t.Context(), t, opts, check("busy", func(*conform.ServerT) { <-computed }))
+		if r := report.Results[0]; r.Status != conform.Skipped || !strings.Contains(report.Broken, conform.OutOfTime) || report.Took > 10*time.Second {
+			t.Errorf("%s after %v; broken: %q", r.Status, report.Took, report.Broken)
+		}
+	})
+}
+
 // A check that the limit ends has neither passed nor failed, whatever it waits for.
 func TestLimitWhileWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -228,8 +228,11 @@ type Habit struct {
 	Unanswered func(sent string) (answer string)
 }
 
-// Form returns a regular expression for text in which the numbers may differ, such as a time.
-func Form(text string) string { return anyNumber.ReplaceAllString(regexp.QuoteMeta(text), `\d+`) }
+// Form returns a regular expression for text in which the numbers may differ, such as a time. The
+// text need not be UTF-8.
+func Form(text string) string {
+	return anyNumber.ReplaceAllString(regexp.QuoteMeta(string([]rune(text))), `\d+`)
+}
 
 var anyNumber = regexp.MustCompile(`\d+`)
 

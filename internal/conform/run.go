@@ -336,8 +336,31 @@ func (r *run) hindrance(c *Check) Result {
 	return result
 }
 
-// try runs a check once.
-func (r *run) try(c *Check, stream string) (result Result) {
+// abandonTime is how long a check may take to clean up after the run has ended.
+const abandonTime = 5 * time.Second
+
+// try runs a check once. A check notices the end of the run only when it waits, and a hostile program
+// might keep it computing for minutes. Then try leaves it behind; its programs have ended with the run.
+func (r *run) try(c *Check, stream string) Result {
+	done := make(chan Result, 1)
+	go func() { done <- r.execute(c, stream) }()
+	select {
+	case result := <-done:
+		return result
+	case <-r.ctx.Done():
+	}
+	late, cancel := r.clock.within(context.Background(), abandonTime)
+	defer cancel()
+	select {
+	case result := <-done:
+		return result
+	case <-late.Done():
+		return Result{Check: c, Status: Skipped, Message: whyOver(r.ctx)}
+	}
+}
+
+// execute calls the function of a check, and turns its end into a result.
+func (r *run) execute(c *Check, stream string) (result Result) {
 	t := &T{
 		Rand: rngFor(r.opts.Seed, c.ID), ctx: r.ctx, clock: &r.clock, eof: &r.eof, opts: r.opts, check: c, token: newToken(rngFor(r.opts.Salt, stream)),
 		log: &record.Log{Began: time.Now(), Unread: &r.unread}, habits: r.overlooked(c.ID),

@@ -82,7 +82,7 @@ func unknownCommand(t *conform.ServerT) {
 			if !isError(part) {
 				return ""
 			}
-			t.Overlook(conform.Unended(part))
+			t.OverlookUnended(part)
 			return oneUnended
 		}))
 		noEmptyLine(t, alice, notSupported)

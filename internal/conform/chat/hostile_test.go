@@ -253,3 +253,32 @@ func TestPauseExcusesNoLostMessage(t *testing.T) {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
+
+// rewordingConn makes a correct server seem to answer unknown commands with another text.
+type rewordingConn struct {
+	net.Conn
+	answer string
+	unread strings.Reader
+}
+
+func (c *rewordingConn) Read(p []byte) (int, error) {
+	if c.unread.Len() == 0 {
+		n, err := c.Conn.Read(p)
+		if err != nil {
+			return 0, err
+		}
+		c.unread.Reset(strings.ReplaceAll(string(p[:n]), "cmderr command not supported\n", c.answer))
+	}
+	return c.unread.Read(p)
+}
+
+// Other checks overlook a missing newline with a regular expression. That must be UTF-8, and short.
+func TestOddAnswerWithoutNewline(t *testing.T) {
+	t.Parallel()
+	for answer, overlooked := range map[string]bool{"cmderr st\xf8ttes ikke": true, "cmderr " + strings.Repeat("x", 1000): false} {
+		r := runAlone(t, "unknown-command", through(parley(t, block), func(c net.Conn) net.Conn { return &rewordingConn{Conn: c, answer: answer} }))
+		if r.Status != conform.Failed || r.Kind == conform.BrokeOff || (r.Habit != nil) != overlooked {
+			t.Errorf("%.20q: %s, %v: %.200s", answer, r.Status, r.Habit != nil, r.Message)
+		}
+	}
+}

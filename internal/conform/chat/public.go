@@ -211,7 +211,7 @@ func unpadded(before, after string) func(line string) string {
 // overlookSpacedName explains a message that begins like "msg User 1 ", "msg Guest 6a78 " or
 // "msg ('127.0.0.1', 4711) ". Other checks then read such names without their space.
 func overlookSpacedName(t *conform.ServerT, start string) string {
-	found := regexp.MustCompile(`^msg (\pL+|\('[[:xdigit:].:]+',) #?[[:xdigit:]]+\)? $`).FindStringSubmatch(start)
+	found := regexp.MustCompile(`^msg (\pL{1,40}|\('[[:xdigit:].:]{1,45}',) #?[[:xdigit:]]+\)? $`).FindStringSubmatch(start)
 	if found == nil {
 		return ""
 	}

@@ -262,7 +262,7 @@ func overlookUnended(t *conform.ServerT, want conform.Want) conform.Want {
 	before := func(why func(string) string) func(string) string {
 		return func(got string) string {
 			if answer, _, _ := strings.Cut(got, "msg "); want.Is(answer) {
-				t.Overlook(conform.Unended(answer))
+				t.OverlookUnended(answer)
 				return oneUnended
 			}
 			if why == nil {
@@ -338,13 +338,10 @@ func overlookSilence(t *conform.ServerT, p *conform.Peer, command string) (why s
 	return why
 }
 
-// maxAnswer limits the bytes of an overlooked answer, because comparing it can take quadratic time.
-const maxAnswer = 500
-
 // overlookLine makes other checks accept the line got instead of the right answer. name may be
 // part of it. overlookLine returns the cause.
 func overlookLine(t *conform.ServerT, got, right, name string) (why string) {
-	if len(got) > maxAnswer {
+	if len(got) > conform.MaxOverlooked {
 		return ""
 	}
 	form, says := regexp.QuoteMeta(string([]rune(got))), got // a regexp must be UTF-8, an answer need not be

@@ -119,7 +119,7 @@ func whyUnended(t *conform.ClientT, p *conform.Peer) func(part string) string {
 			t.Manages(func() {
 				t.Choose("login", user(t))
 				p.Expect(anything)
-				t.Overlook(conform.Unended(part))
+				t.OverlookUnended(part)
 			})
 		}
 		return sends("sync").WhyNone(part)

@@ -79,8 +79,9 @@ var alarm = regexp.MustCompile(`(?i)(^| )(error|failed|not|no|refused|unexpected
 // noteFalseAlarm remarks if a program introduces a good answer with the same complaint as a refusal.
 // That costs no points, because only English words show that it is a complaint.
 func noteFalseAlarm(t *conform.ClientT, shown, accepted, afterRefusal string) {
+	inRefusal := partOf(afterRefusal)
 	for line := range strings.Lines(shown) {
-		if before, _, ok := strings.Cut(line, accepted); ok && alarm.MatchString(before) && strings.Contains(afterRefusal, before) {
+		if before, _, ok := strings.Cut(line, accepted); ok && alarm.MatchString(before) && inRefusal(before) {
 			t.Warn("it seems to take “%s” for a refusal: it shows %s; compare without the line feed, and in Java with equals()",
 				accepted, conform.Quote(strings.TrimSpace(line)))
 			return
@@ -148,7 +149,7 @@ func without(name string, menus ...string) func(shown string) string {
 	for _, menu := range menus {
 		lines := strings.Split(menu, "\n")
 		for _, line := range lines[max(0, len(lines)-most):] {
-			if line = strings.TrimSpace(line); line != "" {
+			if line = strings.TrimSpace(line); line != "" && len(line) <= conform.MaxOverlooked {
 				pairs = append(pairs, line, "\n")
 			}
 		}
@@ -184,11 +185,18 @@ func nameColours(shown string) string {
 // own returns the longest text without digits that only one of two screens shows, or "".
 // Times and ports differ each time.
 func own(screen, other string) (longest string) {
-	index := suffixarray.New([]byte(other)) // a scan for each part would take minutes on large screens
+	inOther := partOf(other)
 	for part := range strings.FieldsFuncSeq(screen, func(r rune) bool { return r == '\n' || '0' <= r && r <= '9' }) {
-		if part = strings.TrimSpace(part); len(part) > len(longest) && len(index.Lookup([]byte(part), 1)) == 0 {
+		if part = strings.TrimSpace(part); len(part) > len(longest) && !inOther(part) {
 			longest = part
 		}
 	}
 	return longest
+}
+
+// partOf returns a function that reports whether a screen contains a text, which must not be empty. A
+// scan for each text would take minutes on large screens.
+func partOf(screen string) func(text string) bool {
+	index := suffixarray.New([]byte(screen))
+	return func(text string) bool { return len(index.Lookup([]byte(text), 1)) > 0 }
 }

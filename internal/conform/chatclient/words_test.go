@@ -29,6 +29,14 @@ func TestOwnOfLargeScreens(t *testing.T) {
 	}
 }
 
+// Removing a long line of the menu would take quadratic time.
+func TestWithoutLeavesLongLines(t *testing.T) {
+	long := strings.Repeat("=", 1000)
+	if got := without("alice", "1. login\n"+long)("1. login" + long); got != "\n"+long {
+		t.Errorf("got %.40q", got)
+	}
+}
+
 // A and C are public, B and D are private.
 func TestDiffer(t *testing.T) {
 	for screen, want := range map[string]bool{
