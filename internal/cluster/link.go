@@ -50,7 +50,6 @@ type link struct {
 
 // supervise makes a new link whenever one ends, until ctx ends.
 func (r *Room) supervise(ctx context.Context, l *link) {
-	defer r.leftovers.Wait()
 	for {
 		<-l.ctx.Done()
 		r.partition(l)
@@ -129,7 +128,13 @@ func (l *link) begin() error {
 		return context.Cause(l.ctx)
 	}
 	late.Stop()
-	r.leftovers.Wait() // the backlog may have answers to them
+	if r.leftovers != nil {
+		select {
+		case <-r.leftovers: // first, because the backlog may have answers to them
+		case <-l.ctx.Done():
+			return context.Cause(l.ctx)
+		}
+	}
 	l.follow(Messages, r.delivered.now()+1, l.deliver)
 	if l.catchUp() != nil {
 		return context.Cause(l.ctx)

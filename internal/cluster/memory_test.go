@@ -250,7 +250,8 @@ func TestPrivateMessagesToOthersPass(t *testing.T) {
 	}
 }
 
-// An overloaded node needs longer for those turns than its lease lasts. Its users must retain their names.
+// An overloaded node needs longer for those turns than its lease lasts. Its users must retain their names,
+// even if it loses NATS again meanwhile.
 //
 // Rules: P-26
 func TestLeaseIsRenewedDuringTheTurns(t *testing.T) {
@@ -258,12 +259,12 @@ func TestLeaseIsRenewedDuringTheTurns(t *testing.T) {
 	over, end := context.WithCancel(t.Context())
 	defer end()
 	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Node: "one", Do: newLoop()}
-	var links, leases atomic.Int64
+	var links, renewed atomic.Int64
 	wire := []byte("msg a late\n")
 	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
 		conn, err := cluster.Dial(ctx, &opts, firstID)
-		if links.Add(1) > 1 {
-			return leaseCounter{conn, &leases}, err
+		if n := links.Add(1); n > 1 {
+			return fragile{conn, n, &renewed}, err
 		}
 		return &jam{NATS: conn, over: ctx.Done()}, err
 	}
@@ -277,20 +278,24 @@ func TestLeaseIsRenewedDuringTheTurns(t *testing.T) {
 	listener, sender := join(t, one), join(t, one)
 	one.Do(func() { one.Publish(sender.in, hub.NewBlock(wire, 1), func(int) {}) })
 	one.Interrupt()
-	eventually(t, "the next lease", func() bool { return leases.Load() > 0 })
+	eventually(t, "a lease on the third link", func() bool { return renewed.Load() >= 3 })
 	end()
 	listener.hears("msg a late")
 }
 
-// leaseCounter counts the renewals of a lease.
-type leaseCounter struct {
+// fragile is the connection of a later link. It notes its number when it renews the lease. The second
+// one then breaks.
+type fragile struct {
 	cluster.NATS
-	count *atomic.Int64
+	number  int64
+	renewed *atomic.Int64
 }
 
-func (c leaseCounter) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
+func (c fragile) Connected() bool { return c.number != 2 || c.renewed.Load() != 2 }
+
+func (c fragile) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
 	if strings.HasPrefix(e.Key, cluster.LeasePrefix) {
-		c.count.Add(1)
+		c.renewed.Store(c.number)
 	}
 	return c.NATS.Append(ctx, to, e)
 }

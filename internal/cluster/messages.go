@@ -152,7 +152,10 @@ func (r *Room) publishPending() {
 		}
 		left, r.queue = append(left, r.queue...), nil
 	})
-	r.leftovers.Go(func() {
+	done := make(chan struct{})
+	r.leftovers = done
+	r.running.Go(func() {
+		defer close(done)
 		for _, own := range left {
 			r.opts.DoInTurn("", func() (size int) {
 				if delete(r.queued, own.from); own.Block == nil {

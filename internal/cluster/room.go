@@ -28,9 +28,9 @@ type Room struct {
 	opened  time.Time
 	history *history.History
 	stop    func()
-	running sync.WaitGroup // the supervisor of the link
+	running sync.WaitGroup // the supervisor of the link, and publishPending
 
-	leftovers sync.WaitGroup // the goroutine of publishPending; the supervisor owns it
+	leftovers <-chan struct{} // closed when the last publishPending has delivered all; the supervisor owns it
 
 	Stats     Stats
 	delivered position    // of our members in the log of messages
