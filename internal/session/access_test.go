@@ -29,6 +29,25 @@ func TestTimeForToken(t *testing.T) {
 	prompt.timeout(time.Hour - 10*time.Second)
 }
 
+// Nor does a half-close, behind which the peer takes its answers slowly.
+//
+// Rules: X-13
+func TestTimeForTokenAfterEOF(t *testing.T) {
+	r := newRoom(t)
+	r.opts.Tokens = []string{"secret"}
+	p := r.join()
+	p.send("help\nhelp\nhelp\n")
+	p.EOF(r.now)
+	for range 41 {
+		p.take(1)
+		r.pass(time.Second)
+		p.Timeout(r.now)
+	}
+	if p.State() < session.Lingering {
+		t.Errorf("the state is %d", p.State())
+	}
+}
+
 // The last line replaces an answer that is not ready.
 //
 // Rules: P-75

@@ -21,7 +21,7 @@ func (l *Life) due() (at time.Time, r Reason) {
 		return at, r
 	case l.broken:
 		return l.since.Add(l.grace()), Lost
-	case l.locked && l.state < Draining:
+	case l.locked && !l.expelled:
 		at, r = l.since.Add(tokenTime), NoToken
 	case l.state == Open && l.limits.IdleTimeout > 0:
 		at, r = l.since.Add(l.limits.IdleTimeout), Idle
