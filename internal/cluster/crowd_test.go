@@ -239,7 +239,7 @@ func TestPartitionEndsDuringACrowd(t *testing.T) {
 	eventually(t, "the partition has ended", func() bool { return r.Partitioned() == nil })
 }
 
-// Entries wait for the loop of a slow node, and each knows only the backlog of its own time. The lag
+// Entries wait for the loop of a slow node, and each knows only the backlog at its arrival. The lag
 // must show how far that has grown since.
 func TestLagOfAGrowingBacklog(t *testing.T) {
 	const blocks = 20

@@ -221,7 +221,7 @@ func TestRestOfALineIsNoTrailer(t *testing.T) {
 	}
 }
 
-// losingConn makes a correct server seem to lose an accepted private message, on a machine that stands
+// losingConn makes a correct server seem to lose an accepted private message. The machine also stands
 // still for five seconds when the recipient is busy.
 type losingConn struct {
 	net.Conn
