@@ -94,7 +94,10 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 		m.settle(&m.knowsNames, r.cluster.SettleNames, func() {
 			m.conn.InTurn(func() { reply(session.Reply{Lines: r.cluster.Users()}) })
 		})
-	default: // Settle and Switch
+	case session.Settle: // inbox
+		reply = r.abandonable(m, reply)
+		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { m.conn.InTurn(func() { done(nil) }) })
+	default: // Switch
 		reply = r.abandonable(m, reply)
 		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { done(nil) })
 	}

@@ -82,6 +82,23 @@ func TestModeChangesAfterTheWait(t *testing.T) {
 	}
 }
 
+// Thousands can wait for one fence. If all got their inbox at once, the memory limit would act too late.
+//
+// Rules: P-74
+func TestInboxWaitsForItsTurn(t *testing.T) {
+	n, c := new(nodes), new(patient)
+	var m room.Member
+	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, opts, new(session.Stats))
+	m.Receive(time.Now(), []byte("inbox\n"))
+	if n.replies[0](); output(&m) != "" || len(c.turns) != 1 {
+		t.Fatal("the answer has not waited")
+	}
+	if c.turns[0](); output(&m) != "inbox 0\n" {
+		t.Errorf("got %q", output(&m))
+	}
+}
+
 func (*nodes) Leave(_ *hub.Member, reply func()) { reply() }
 
 // A client that has left needs no other mode, so its name must not wait for the node.
