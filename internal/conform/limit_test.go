@@ -190,3 +190,22 @@ func TestPollsDoNotExtendAWait(t *testing.T) {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
+
+// A check may store what it gets, so a server must not be able to fill the memory through it.
+func TestEndlessAnswers(t *testing.T) {
+	long := strings.Repeat("x", 64<<10)
+	for answer, want := range map[string]string{
+		"inbox 999999\n" + strings.Repeat("msg a "+long+"\n", 1100): "more than 64 MiB",
+		"inbox 1\nmsg a " + strings.Repeat(long, 80) + "\n":         "too much data",
+	} {
+		opts := conform.Options{Address: serve(t, polite(map[string]string{"inbox": answer})), Timeout: time.Minute, Once: true}
+		report := runWith(t.Context(), t, opts, check("inbox", func(t *conform.ServerT) {
+			alice := t.Dial("alice")
+			alice.Send("inbox")
+			alice.Block("inbox")
+		}))
+		if r := report.Results[0]; r.Status != conform.Failed || !strings.Contains(r.Message, want) {
+			t.Errorf("%s: %.200s, want %q", r.Status, r.Message, want)
+		}
+	}
+}

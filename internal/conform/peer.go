@@ -232,10 +232,23 @@ func (p *Peer) nextUntil(ctx context.Context, skips func(line string) bool) (str
 		switch {
 		case !counts:
 		case !skips(line):
+			p.charge(line)
 			return line, nil
 		case len(p.overheard) < maxOverheard && len(line) <= maxOverheardLine:
 			p.overheard = append(p.overheard, line)
 		}
+	}
+}
+
+// maxTaken limits the bytes of all lines that a check gets, because it may store them. Each line
+// counts lineCost more.
+const maxTaken, lineCost = 64 << 20, 32
+
+// charge fails the check if it has got more lines than any correct program sends.
+func (p *Peer) charge(line string) {
+	if p.t.taken += len(line) + lineCost; p.t.taken > maxTaken {
+		p.t.Fail(ExtraLine, "an end of its output", "it has sent more than %d MiB in this check; the last line to %s was %s",
+			maxTaken>>20, p.Who, Quote(line+"\n"))
 	}
 }
 

@@ -27,19 +27,20 @@ func (e endless) Read(p []byte) (int, error) {
 // The unread bytes of all connections together are limited. A connection that holds few
 // of them continues.
 func TestEndlessServer(t *testing.T) {
+	const floods = 24 // each alone is read for 4 MiB, the limit of a line
 	var read, dialed atomic.Int64
 	address := serve(t, polite(nil))
 	dial := func(ctx context.Context, _ string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		if n := dialed.Add(1); err == nil && 1 < n && n < 6 {
+		if n := dialed.Add(1); err == nil && 1 < n && n <= 1+floods {
 			conn = endless{conn, &read}
 		}
 		return conn, err
 	}
 	report := runWith(t.Context(), t, conform.Options{Address: address, Dial: dial}, check("reads", func(t *conform.ServerT) {
 		quiet := t.Dial("quiet")
-		for _, who := range []string{"a", "b", "c", "d"} {
-			t.Dial(who).Line(t.Timeout())
+		for who := range floods {
+			t.Dial(string(rune('a' + who))).Line(t.Timeout())
 		}
 		quiet.Send("help")
 		quiet.ExpectLine("cmderr command not supported")

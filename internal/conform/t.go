@@ -36,6 +36,7 @@ type T struct {
 	extraGaps int // see [Peer.LetRead]
 	remarks   []string
 	habit     *Habit // what other checks overlook if this one fails
+	taken     int    // see [maxTaken]
 	lesson    string // see [T.Learn]
 }
 

@@ -24,6 +24,10 @@ const (
 // no deadline ends that work.
 const maxLines = 1 << 18
 
+// maxLine limits one line. It holds the longest names of 100,000 users. Judging a line can take thirty
+// times its size.
+const maxLine = 4 << 20
+
 // Conn is a connection that records every byte. One goroutine may use it; another may
 // be in [Conn.Receive].
 type Conn struct {
@@ -43,6 +47,7 @@ type Conn struct {
 	lines    int   // the complete lines in unread
 	taken    int   // the bytes before unread that its array may still hold
 	partial  int   // the first bytes of unread that have no line end
+	open     int   // the bytes since the last read that had a line end
 	received int   // all bytes so far
 	mayEnd   bool  // the last line was taken without its delimiter
 	end      error // why nothing more will arrive; nil while something may
@@ -76,8 +81,11 @@ func (c *Conn) Receive() {
 		c.mu.Lock()
 		c.unread, c.received = append(c.unread, buf[:n]...), c.received+n
 		c.lines += bytes.Count(buf[:n], []byte{c.Delimiter})
+		if c.open += n; bytes.IndexByte(buf[:n], c.Delimiter) >= 0 {
+			c.open = 0 // a limit need not be exact
+		}
 		total := c.log.Unread.Add(int64(n))
-		if err == nil && (c.lines > maxLines || total > maxTotal && len(c.unread) > maxUnread) {
+		if err == nil && (c.lines > maxLines || min(c.open, len(c.unread)) > maxLine || total > maxTotal && len(c.unread) > maxUnread) {
 			err = errors.New("too much data arrived at once")
 		}
 		c.end = err

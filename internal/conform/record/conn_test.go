@@ -63,7 +63,7 @@ func TestTakenLinesAreFreed(t *testing.T) {
 		runtime.ReadMemStats(&stats)
 		return int64(stats.HeapAlloc)
 	}
-	for _, length := range []int{8 << 20, 1 << 10} {
+	for _, length := range []int{4 << 20, 1 << 10} {
 		before, lines := heap(), (8<<20)/length
 		here, there := net.Pipe()
 		go func() {
