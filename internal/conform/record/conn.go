@@ -79,13 +79,7 @@ func (c *Conn) Receive() {
 			c.log.Add(c.Who, Received, string(buf[:n]))
 		}
 		c.mu.Lock()
-		c.unread, c.received = append(c.unread, buf[:n]...), c.received+n
-		c.lines += bytes.Count(buf[:n], []byte{c.Delimiter})
-		if c.open += n; bytes.IndexByte(buf[:n], c.Delimiter) >= 0 {
-			c.open = 0 // a limit need not be exact
-		}
-		total := c.log.Unread.Add(int64(n))
-		if err == nil && (c.lines > maxLines || min(c.open, len(c.unread)) > maxLine || total > maxTotal && len(c.unread) > maxUnread) {
+		if full := c.store(buf[:n]); full && err == nil {
 			err = errors.New("too much data arrived at once")
 		}
 		c.end = err
@@ -113,6 +107,17 @@ func (c *Conn) Receive() {
 		}
 		return
 	}
+}
+
+// store adds received bytes, and reports whether they pass a limit. The caller holds the lock.
+func (c *Conn) store(b []byte) (full bool) {
+	lines := bytes.Count(b, []byte{c.Delimiter})
+	c.unread, c.received, c.lines = append(c.unread, b...), c.received+len(b), c.lines+lines
+	if c.open += len(b); lines > 0 {
+		c.open = 0 // a limit need not be exact
+	}
+	total := c.log.Unread.Add(int64(len(b)))
+	return c.lines > maxLines || min(c.open, len(c.unread)) > maxLine || total > maxTotal && len(c.unread) > maxUnread
 }
 
 // past is a deadline that has always expired.
