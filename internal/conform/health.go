@@ -92,7 +92,7 @@ func aliveBefore(suspects []string) string {
 func (r *run) checkProgram(suspects []string) {
 	start, ending := r.host.look()
 	why := ""
-	if ending == "" && !r.alone {
+	if ending == "" && !r.alone.Load() {
 		if why = r.isDeaf(r.opts.Timeout); why != "" {
 			r.host.mayEnd()
 			_, ending = r.host.look()

@@ -222,7 +222,7 @@ func (t *ServerT) ready() {
 	t.waitsFor("the program to start, which can take a minute without SO_REUSEADDR")
 	t.run.endResetsAfterCrash()
 	var err error
-	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone)
+	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone.Load())
 	if err != nil && t.ctx.Err() == nil {
 		noRoom := errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EAGAIN) || isLocal(err)
 		if noRoom && t.run.accepted.Load() > 0 { // the machine's fault, and not the program's (decision 28)
@@ -240,18 +240,18 @@ func (t *ServerT) ready() {
 // program, it also says that the program has ended.
 func (t *ServerT) report(result *Result) {
 	result.used = t.used
-	if result.isHindered() && t.run.alone {
+	if result.isHindered() && t.run.alone.Load() {
 		t.run.host.replace(t.start) // it may have been ending when the check connected
 	}
 	if result.Status != Failed {
 		return
 	}
-	if (result.Kind == Closed || result.Kind == NotConnected) && t.run.alone {
+	if (result.Kind == Closed || result.Kind == NotConnected) && t.run.alone.Load() {
 		t.run.host.mayEnd()
 	}
 	ending := ""
 	result.Printed, ending = t.run.host.failed(t.start)
-	if ending != "" && t.run.alone && !t.used && (result.Cause == "" || result.Cause == noMoreClients) {
+	if ending != "" && t.run.alone.Load() && !t.used && (result.Cause == "" || result.Cause == noMoreClients) {
 		result.Cause = wholeProgram(ending)
 	}
 }

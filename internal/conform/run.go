@@ -37,7 +37,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 	defer r.reportWaits()()
 	began := time.Now()
 	r.together()
-	r.alone = true
+	r.alone.Store(true)
 	r.retry()
 	for _, phase := range []Phase{Alone, Last} {
 		for _, c := range checks {
@@ -72,7 +72,7 @@ type run struct {
 	opts   *Options
 	checks []*Check // in their order
 	host   host
-	alone  bool // only one check runs at a time
+	alone  atomic.Bool // only one check runs at a time; an abandoned check may still read it
 	clock  clock
 	unread atomic.Int64             // see [record.Log]
 	ended  map[string]chan struct{} // of checks that run together, by id; closed when the result is there
@@ -240,8 +240,8 @@ func (r *run) tryFairly(c *Check, stream string) Result {
 	if r.opts.Once {
 		return result
 	}
-	starved := result.Kind == Timeout && r.eof.ignored.Load()                                              // not every reset ends a busy thread
-	if r.alone && (result.used || r.early) && (result.isUnexplained() || result.isHindered() || starved) { // an earlier check may be the reason
+	starved := result.Kind == Timeout && r.eof.ignored.Load()                                                     // not every reset ends a busy thread
+	if r.alone.Load() && (result.used || r.early) && (result.isUnexplained() || result.isHindered() || starved) { // an earlier check may be the reason
 		r.checkAlive(slices.Compact([]string{c.ID, r.latest})) // a new start would hide that the program has ended
 		result = r.tryAfresh(&result, stream)
 	}

@@ -130,7 +130,7 @@ func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 	}
 	p.Send(t.fence.Command)
 	line, err := p.nextExcept(d, t.isMessage)
-	if err != nil && t.served && t.opts.Server != nil && t.run.alone && !t.used {
+	if err != nil && t.served && t.opts.Server != nil && t.run.alone.Load() && !t.used {
 		want := Want{Says: "the answer to " + Quote(t.fence.Command) + ", as for the clients before"}
 		p.missing(want.IfMissing(func(string) string { return noMoreClients }), err)
 	}
