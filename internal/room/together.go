@@ -64,9 +64,13 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 		if m.away--; m.away > 0 && r.leave(m) {
 			m.Departed(r.out.Now())
 		}
-		if within {
+		switch {
+		case within:
 			reply, ok = got, true
-		} else {
+		case a.Verb == proto.Inbox && m.State() < session.Draining: // thousands may have waited for this fence (P-74)
+			replied := r.abandonable(m, m.replied)
+			m.conn.InTurn(func() { replied(got) })
+		default:
 			m.replied(got)
 		}
 	})
@@ -94,10 +98,7 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 		m.settle(&m.knowsNames, r.cluster.SettleNames, func() {
 			m.conn.InTurn(func() { reply(session.Reply{Lines: r.cluster.Users()}) })
 		})
-	case session.Settle: // inbox
-		reply = r.abandonable(m, reply)
-		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { m.conn.InTurn(func() { done(nil) }) })
-	default: // Switch
+	default: // Settle and Switch
 		reply = r.abandonable(m, reply)
 		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { done(nil) })
 	}

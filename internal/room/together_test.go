@@ -17,6 +17,7 @@ type nodes struct {
 	room.Cluster
 	waited  string
 	dropped bool
+	left    bool
 	gaveUp  bool
 	replies []func()
 }
@@ -83,8 +84,9 @@ func TestModeChangesAfterTheWait(t *testing.T) {
 }
 
 // Thousands can wait for one fence. If all got their inbox at once, the memory limit would act too late.
+// The name of a client that closes meanwhile does not wait.
 //
-// Rules: P-74
+// Rules: P-74, P-11
 func TestInboxWaitsForItsTurn(t *testing.T) {
 	n, c := new(nodes), new(patient)
 	var m room.Member
@@ -94,12 +96,18 @@ func TestInboxWaitsForItsTurn(t *testing.T) {
 	if n.replies[0](); output(&m) != "" || len(c.turns) != 1 {
 		t.Fatal("the answer has not waited")
 	}
+	if m.EOF(time.Now()); !n.left {
+		t.Error("the name waits for the turn")
+	}
 	if c.turns[0](); output(&m) != "inbox 0\n" {
 		t.Errorf("got %q", output(&m))
 	}
 }
 
-func (*nodes) Leave(_ *hub.Member, reply func()) { reply() }
+func (n *nodes) Leave(_ *hub.Member, reply func()) {
+	n.left = true
+	reply()
+}
 
 // A client that has left needs no other mode, so its name must not wait for the node.
 //
