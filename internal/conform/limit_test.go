@@ -196,7 +196,7 @@ func TestEndlessAnswers(t *testing.T) {
 	long := strings.Repeat("x", 64<<10)
 	for answer, want := range map[string]string{
 		"inbox 999999\n" + strings.Repeat("msg a "+long+"\n", 1100): "more than 64 MiB",
-		"inbox 1\nmsg a " + strings.Repeat(long, 80) + "\n":         "too much data",
+		"inbox 1\nmsg a " + strings.Repeat(long, 80) + "\n":         "longer than 4 MiB",
 	} {
 		opts := conform.Options{Address: serve(t, polite(map[string]string{"inbox": answer})), Timeout: time.Minute, Once: true}
 		report := runWith(t.Context(), t, opts, check("inbox", func(t *conform.ServerT) {

@@ -2,8 +2,10 @@ package record
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -79,9 +81,7 @@ func (c *Conn) Receive() {
 			c.log.Add(c.Who, Received, string(buf[:n]))
 		}
 		c.mu.Lock()
-		if full := c.store(buf[:n]); full && err == nil {
-			err = errors.New("too much data arrived at once")
-		}
+		err = cmp.Or(err, c.store(buf[:n]))
 		c.end = err
 		expected, follows := c.closed || c.finished, c.follows && !c.leaving
 		c.dropped = err != nil && !c.leaving
@@ -109,15 +109,20 @@ func (c *Conn) Receive() {
 	}
 }
 
-// store adds received bytes, and reports whether they pass a limit. The caller holds the lock.
-func (c *Conn) store(b []byte) (full bool) {
+// store adds received bytes, and fails if they pass a limit. The caller holds the lock.
+func (c *Conn) store(b []byte) error {
 	lines := bytes.Count(b, []byte{c.Delimiter})
 	c.unread, c.received, c.lines = append(c.unread, b...), c.received+len(b), c.lines+lines
 	if c.open += len(b); lines > 0 {
 		c.open = 0 // a limit need not be exact
 	}
-	total := c.log.Unread.Add(int64(len(b)))
-	return c.lines > maxLines || min(c.open, len(c.unread)) > maxLine || total > maxTotal && len(c.unread) > maxUnread
+	switch total := c.log.Unread.Add(int64(len(b))); {
+	case min(c.open, len(c.unread)) > maxLine:
+		return fmt.Errorf("a line was longer than %d MiB", maxLine>>20)
+	case c.lines > maxLines || total > maxTotal && len(c.unread) > maxUnread:
+		return errors.New("too much data arrived at once")
+	}
+	return nil
 }
 
 // past is a deadline that has always expired.
