@@ -25,7 +25,8 @@ func (s *Server) browsers(opts Options) *service {
 		address = DefaultWeb
 	}
 	svc := s.chat("web", "web", address)
-	svc.opts.IdleTimeout = 0 // pings find vanished peers, and a pong counts as life (P-70)
+	svc.idle.Store(int64(opts.IdleTimeout))
+	svc.opts.IdleTimeout = 0 // the WebSocket measures it, because only it sees pongs (P-70)
 	svc.opts.Transport = web.MaxHeld
 	svc.visits = newGate(s.maxVisits, opts.forPage(s.proxies.HTTP))
 	svc.downloads = newGate(0, opts.forPage(nil))
@@ -33,6 +34,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
 		Downloads: opts.Downloads, PeerTimeout: opts.PeerTimeout,
+		IdleTimeout: func() time.Duration { return time.Duration(svc.idle.Load()) },
 	}), answerTimeout, func(nc net.Conn, state http.ConnState) {
 		if s.ignoreBodies(nc, state); state != http.StateNew { // a browser repeats only a later request
 			svc.unused.track(nc, state)

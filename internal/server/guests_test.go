@@ -1,33 +1,37 @@
 package server_test
 
 import (
+	"context"
 	"crypto/tls"
 	"io"
 	"strings"
 	"testing"
 	"time"
 
-	"parley/proto"
+	"github.com/coder/websocket"
 )
 
-// A browser that says nothing is not idle: it answers pings.
+// A browser that says nothing is not idle while it answers pings. Afterwards the idle timeout holds,
+// here a reloaded one.
 //
 // Rules: P-70, P-91
-func TestASilentBrowserIsNotIdle(t *testing.T) {
+func TestWhenABrowserIsIdle(t *testing.T) {
 	opts := options()
-	opts.Web, opts.IdleTimeout = "127.0.0.1:0", 300*time.Millisecond
-	_, addrs := start(t, opts)
-	b := browse(t, addrs["web"])
-	b.say("help")
-	b.hear(proto.HelpAnswer)
-	for range 2 { // it is silent for longer than these
-		if _, err := io.ReadAll(dial(t, addrs["chat"])); err != nil {
-			t.Fatal(err)
-		}
+	opts.Web = "127.0.0.1:0"
+	srv, addrs := start(t, opts)
+	opts.IdleTimeout = 2 * time.Second
+	reload(t, srv, opts)
+	const pongs = 3 // they take longer than the timeout
+	pings := 0
+	c, _, err := websocket.Dial(t.Context(), "ws://"+addrs["web"]+"/ws", &websocket.DialOptions{ //nolint:bodyclose // it has none
+		OnPingReceived: func(context.Context, []byte) bool { pings++; return pings <= pongs },
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
-	b.say("joke")
-	if _, frame, err := b.Read(t.Context()); err != nil || !strings.HasPrefix(string(frame), "joke ") {
-		t.Errorf("got %q, %v", frame, err)
+	defer c.CloseNow()
+	if (browser{c, t}).ends(websocket.StatusPolicyViolation); pings != pongs+1 {
+		t.Errorf("it ended after %d pings, want %d", pings, pongs+1)
 	}
 }
 

@@ -64,6 +64,7 @@ func (svc *service) reload(opts Options, page, downloads rules) {
 	if svc.http == nil {
 		o.IdleTimeout = opts.IdleTimeout
 	} else {
+		svc.idle.Store(int64(opts.IdleTimeout))
 		svc.visits.set(svc.server.maxVisits, page)
 		svc.downloads.set(0, downloads)
 	}

@@ -47,6 +47,7 @@ type service struct {
 	visits    *gate              // for HTTP connections
 	downloads *gate              // for downloads through a proxy
 	unused    unused             // HTTP connections that can make room for new ones
+	idle      atomic.Int64       // the idle timeout of WebSockets, whose readers load it
 	private   bool               // only for administrators
 
 	listener  *wire.Listener

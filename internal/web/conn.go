@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"os"
 	"strconv"
@@ -43,8 +44,9 @@ const (
 type conn struct {
 	// Fixed after construction.
 	nc       net.Conn
-	received chan struct{} // closed when the reader has ended
-	patience time.Duration // the least time for a pong
+	received chan struct{}        // closed when the reader has ended
+	patience time.Duration        // the least time for a pong
+	idle     func() time.Duration // see [Options.IdleTimeout]
 
 	// Owned by the reader.
 	in    *bufio.Reader
@@ -73,9 +75,9 @@ type conn struct {
 	out     frames
 }
 
-func newConn(nc net.Conn, early []byte, peerTimeout time.Duration) *conn {
-	c := &conn{nc: nc, early: early, received: make(chan struct{}), sending: make(chan struct{}, 1)}
-	c.patience = pongWithin + max(peerTimeout-pingEvery, 0)
+func newConn(nc net.Conn, early []byte, opts Options) *conn {
+	c := &conn{nc: nc, early: early, idle: opts.IdleTimeout, received: make(chan struct{}), sending: make(chan struct{}, 1)}
+	c.patience = pongWithin + max(opts.PeerTimeout-pingEvery, 0)
 	c.in = bufio.NewReaderSize(lifeline{c}, readSize)
 	c.changed.L = &c.mu
 	return c
@@ -341,7 +343,11 @@ func (l lifeline) Read(p []byte) (int, error) {
 		l.early = l.early[n:]
 		return n, nil
 	}
-	began, wait := time.Now(), pingEvery
+	began, idle := time.Now(), time.Duration(math.MaxInt64)
+	if l.idle != nil {
+		idle = l.idle()
+	}
+	wait := min(pingEvery, idle/2) // a browser that is still there can answer in time
 	for asked := false; ; asked = true {
 		n, err := l.readWithin(p, wait)
 		if asked && n == 0 && errors.Is(err, os.ErrDeadlineExceeded) {
@@ -357,7 +363,7 @@ func (l lifeline) Read(p []byte) (int, error) {
 		if asked || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return 0, err
 		}
-		wait = l.patience - lastLook + time.Duration(sent-l.seen)*time.Second/slowest
+		wait = min(l.patience+time.Duration(sent-l.seen)*time.Second/slowest, idle-wait) - lastLook
 		l.answer(opPing, strconv.AppendInt(nil, sent, 10))
 	}
 }

@@ -32,7 +32,7 @@ func (*stingy) SetWriteDeadline(time.Time) error { return nil }
 // Rules: P-71
 func TestTimeoutInAFrame(t *testing.T) {
 	nc := new(stingy)
-	if _, err := newConn(nc, nil, 0).Write([]byte("a line\n")); !errors.Is(err, os.ErrDeadlineExceeded) || nc.writes != 1 {
+	if _, err := newConn(nc, nil, Options{}).Write([]byte("a line\n")); !errors.Is(err, os.ErrDeadlineExceeded) || nc.writes != 1 {
 		t.Errorf("%v, after %d times the time", err, nc.writes)
 	}
 }
@@ -41,7 +41,7 @@ func TestTimeoutInAFrame(t *testing.T) {
 //
 // Rules: P-71
 func TestTimeoutInAPong(t *testing.T) {
-	c, ended := newConn(new(stingy), nil, 0), false
+	c, ended := newConn(new(stingy), nil, Options{}), false
 	c.OnEnd(func() { ended = true })
 	c.answer(opPong, []byte("hello"))
 	if c.flush.Wait(); !ended {
@@ -80,24 +80,27 @@ func TestUnreadAccept(t *testing.T) {
 
 // A proxy takes all output at once, so only time and pongs show how much a browser has read.
 //
-// Rules: P-11, P-91
+// Rules: P-11, P-70, P-91
 func TestTimeForAPong(t *testing.T) {
 	const output = 100 * slowest
+	idleAfter := func(d time.Duration) Options { return Options{IdleTimeout: func() time.Duration { return d }} }
 	for name, tc := range map[string]struct {
-		peerTimeout time.Duration
-		output      int64
-		op          byte // of the browser's last frame, which follows the first ping
-		want        time.Duration
+		opts   Options
+		output int64
+		op     byte // of the browser's last frame, which follows the first ping
+		want   time.Duration
 	}{
-		"a line proves nothing":      {0, output, opText, 110 * time.Second},
-		"a pong proves all":          {0, output, opPong, 30 * time.Second},
-		"little output is read soon": {0, slowest, opText, 30 * time.Second},
-		"the time has a limit":       {0, 100 * output, opText, 138 * time.Second},
-		"a longer peer timeout":      {time.Minute, 0, opPong, 70 * time.Second},
+		"a line proves nothing":      {Options{}, output, opText, 110 * time.Second},
+		"a pong proves all":          {Options{}, output, opPong, 30 * time.Second},
+		"little output is read soon": {Options{}, slowest, opText, 30 * time.Second},
+		"the time has a limit":       {Options{}, 100 * output, opText, 138 * time.Second},
+		"a longer peer timeout":      {Options{PeerTimeout: time.Minute}, 0, opPong, 70 * time.Second},
+		"a short idle timeout":       {idleAfter(4 * time.Second), 0, opPong, 4 * time.Second},
+		"output does not prolong it": {idleAfter(time.Minute), output, opText, time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			browser, nc := net.Pipe()
-			c := newConn(nc, nil, tc.peerTimeout)
+			c := newConn(nc, nil, tc.opts)
 			defer c.Close()
 			c.sent.Store(tc.output)
 			go c.receive()
@@ -134,7 +137,7 @@ func TestPongDuringAPause(t *testing.T) {
 		browser, nc := net.Pipe()
 		defer nc.Close()
 		go func() { _, _ = io.Copy(io.Discard, browser) }()
-		if _, err := (lifeline{newConn(&paused{Conn: nc}, nil, 0)}).Read(make([]byte, 1)); err != nil {
+		if _, err := (lifeline{newConn(&paused{Conn: nc}, nil, Options{})}).Read(make([]byte, 1)); err != nil {
 			t.Error(err)
 		}
 	})
@@ -145,7 +148,7 @@ func TestCrowdedEndsAtOnce(t *testing.T) {
 	for ending, want := range map[Ending]time.Duration{Full: closeWithin, Crowded: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			browser, nc := net.Pipe()
-			c, began := newConn(nc, nil, 0), time.Now()
+			c, began := newConn(nc, nil, Options{}), time.Now()
 			go c.receive()
 			go func() { _, _ = io.Copy(io.Discard, browser) }()
 			c.endsWith(ending)
@@ -186,7 +189,7 @@ func TestEndWhileTLSWrites(t *testing.T) {
 	if _, err := far.Read(make([]byte, 1)); err != nil { // the rest of the alert waits
 		t.Fatal(err)
 	}
-	_ = newConn(secure, nil, 0).SetWriteDeadline(past)
+	_ = newConn(secure, nil, Options{}).SetWriteDeadline(past)
 	select {
 	case <-below.closed:
 	case <-time.After(20 * time.Second):
@@ -202,7 +205,7 @@ func TestCloseFrameBehindAWriteOfTLS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()
-		c, browser := newConn(tls.Server(near, config), nil, 0), tls.Client(far, &tls.Config{InsecureSkipVerify: true})
+		c, browser := newConn(tls.Server(near, config), nil, Options{}), tls.Client(far, &tls.Config{InsecureSkipVerify: true})
 		go c.receive()
 		if err := browser.Handshake(); err != nil {
 			t.Fatal(err)

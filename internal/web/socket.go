@@ -33,7 +33,7 @@ func (h *handler) socket(w http.ResponseWriter, r *http.Request) {
 	}
 	// The handler's goroutine has the stack of a whole HTTP server; this one has
 	// not, and it lives as long as the connection.
-	c := newConn(nc, early, h.PeerTimeout)
+	c := newConn(nc, early, h.Options)
 	if !h.Go(func() { h.carry(c) }) {
 		_ = nc.Close()
 	}

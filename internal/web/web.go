@@ -18,8 +18,12 @@ type Options struct {
 	Board bool
 	// Downloads, if not empty, is a folder with the files of a release. /get offers them.
 	Downloads string
-	// PeerTimeout is how long a browser may be unreachable (P-11). Pings never allow less.
+	// PeerTimeout is how long a browser may be unreachable (P-11). Pings allow less
+	// only because of IdleTimeout.
 	PeerTimeout time.Duration
+	// IdleTimeout, if not nil, returns how long a browser may send nothing, not even a pong (P-70).
+	// Any goroutine may call it.
+	IdleTimeout func() time.Duration
 	// Serve runs a session over a connection until it is closed. Before it closes that,
 	// it may call end: the close frame tells why.
 	Serve func(nc net.Conn, end func(Ending))
