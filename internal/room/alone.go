@@ -9,8 +9,11 @@ import (
 	"parley/proto"
 )
 
-// shortList is the most members whose list is as cheap as other answers.
-const shortList = 1000
+// Longer answers than these take turns, so that other commands can pass them.
+const (
+	shortList  = 1000     // members
+	shortInbox = 64 << 10 // bytes
+)
 
 // Alone is the room of a server that is not part of a cluster.
 type Alone struct {
@@ -41,20 +44,29 @@ func (r *Alone) outside() *Outside { return &r.out }
 // drop does nothing: here a member leaves without waiting.
 func (*Alone) drop(*Member) {}
 
-// broken ends private messages to m, and its wait for a list that nobody gets.
+// broken ends private messages to m, and its wait for a long answer that nobody gets.
 func (*Alone) broken(m *Member) {
 	if m.in != nil {
 		m.in.Deafen()
 	}
-	m.list(func() []byte { return nil })
+	m.takeTurn(noLines)
 }
 
-// list replies with the list of users, if m still waits for it.
-func (m *Member) list(users func() []byte) {
-	if m.State() == session.Asking && m.Pending() == session.Users {
-		m.replied(session.Reply{Lines: users()})
+// awaitTurn replies with lines after the long answers that wait already.
+func (m *Member) awaitTurn(lines func() []byte) {
+	m.awaitsTurn = true
+	m.conn.InTurn(func() { m.takeTurn(lines) })
+}
+
+// takeTurn replies with lines, if m still waits for its turn.
+func (m *Member) takeTurn(lines func() []byte) {
+	if m.awaitsTurn && m.State() == session.Asking {
+		m.awaitsTurn = false
+		m.replied(session.Reply{Lines: lines()})
 	}
 }
+
+func noLines() []byte { return nil }
 
 func (r *Alone) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 	switch a.Kind {
@@ -71,13 +83,17 @@ func (r *Alone) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) {
 		reply.Err = r.hub.Whisper(a.Name, a.Block)
 	case session.Users:
 		if r.hub.Len() > shortList {
-			m.conn.InTurn(func() { m.list(r.hub.Users) })
+			m.awaitTurn(r.hub.Users)
 			return reply, false
 		}
 		reply.Lines = r.hub.Users()
 	case session.Settle:
 		if a.Verb != proto.Inbox {
 			m.newQuery().turn(a.Verb)
+			return reply, false
+		}
+		if m.InboxSize() > shortInbox {
+			m.awaitTurn(noLines) // the session has them
 			return reply, false
 		}
 	default:

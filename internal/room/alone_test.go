@@ -8,6 +8,7 @@ import (
 	"time"
 	"weak"
 
+	"parley/internal/hub"
 	"parley/internal/room"
 	"parley/internal/session"
 	"parley/proto"
@@ -172,5 +173,38 @@ func TestLinesBeforeACloseWaitForTheLoop(t *testing.T) {
 	got := bytes.Join(bob.Output(make([][]byte, 0, 10)), nil)
 	if want := "loginok\n" + proto.MsgNoRecipient + "msg Anonymous1 bye\n"; string(got) != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// If thousands got a long inbox as soon as they asked, everybody else would wait for seconds. In a
+// cluster, that also holds if an earlier line has waited for the other nodes.
+//
+// Rules: P-11, P-53
+func TestLongInboxesTakeTurns(t *testing.T) {
+	n, out := new(slow), room.Outside{Now: time.Now, Post: func(func()) {}}
+	for name, r := range map[string]room.Room{"alone": room.NewAlone(out, new(past)), "together": room.NewTogether(out, n, nil)} {
+		for _, broken := range []bool{false, true} {
+			m, c := new(room.Member), new(patient)
+			receive := func(lines string) {
+				for m.Receive(time.Now(), []byte(lines)); len(n.replies) > 0; n.replies = nil {
+					n.replies[0]()
+					m.Proceed(time.Now())
+				}
+			}
+			m.Join(r, c, &session.Options{Limits: session.Limits{MaxLine: 100}, InboxLimit: 1, InboxBytes: 1 << 20}, new(session.Stats))
+			receive("sync\n")
+			long := "msg bob " + strings.Repeat("x", 100_000) + "\n"
+			m.Deliver(hub.NewBlock([]byte(long), 1))
+			if receive("async\ninbox\n"); output(m) != "modeok\nmodeok\n" || len(c.turns) != 1 {
+				t.Fatalf("%s: %.40q and %d turns", name, output(m), len(c.turns))
+			}
+			if broken {
+				m.Broken(time.Now())
+			}
+			c.turns[0]()
+			if taken := m.InboxSize() == 0; taken == broken || strings.HasSuffix(output(m), "inbox 1\n"+long) == broken {
+				t.Errorf("%s, broken %v: the inbox was taken: %v; got %.40q", name, broken, taken, output(m))
+			}
+		}
 	}
 }

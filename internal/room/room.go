@@ -1,5 +1,5 @@
 // Package room replies to the requests of sessions. The room of a single server is a
-// hub, and replies at once, except to queries of the history and with long lists of users.
+// hub, and replies at once, except to queries of the history and with long answers.
 // The room of a cluster's node passes requests to the cluster, which may wait for other
 // nodes. The driver of the sessions calls a room, one call at a time.
 package room
@@ -82,6 +82,8 @@ type Member struct {
 	// before the last read (P-84), or will have with the next reply. All lines of one
 	// read were sent before that moment, so only the first of them has to wait.
 	knowsNames, knowsMessages bool
+
+	awaitsTurn bool // on a single server: for a long answer
 }
 
 // Join begins the session of a new peer, as a member of r (P-12).

@@ -64,12 +64,13 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 		if m.away--; m.away > 0 && r.leave(m) {
 			m.Departed(r.out.Now())
 		}
+		costly := !within || m.InboxSize() > shortInbox // thousands may have waited for one fence (P-74)
 		switch {
-		case within:
-			reply, ok = got, true
-		case a.Verb == proto.Inbox && m.State() < session.Draining: // thousands may have waited for this fence (P-74)
+		case a.Verb == proto.Inbox && costly && m.State() < session.Draining:
 			replied := r.abandonable(m, m.replied)
 			m.conn.InTurn(func() { replied(got) })
+		case within:
+			reply, ok = got, true
 		default:
 			m.replied(got)
 		}

@@ -115,7 +115,7 @@ func (*direct) Touch() {}
 func (*direct) Urge()  {}
 func (*direct) Hear()  {}
 
-func (*direct) InTurn(answer func()) { answer() }
+func (d *direct) InTurn(answer func()) { d.takeMail(answer) }
 
 func (d *direct) do(f func()) {
 	d.mu.Lock()

@@ -11,7 +11,7 @@ import (
 type Kind uint8
 
 // The kinds. A single server replies at once, except to Page and Search, to the Settle
-// before them, and to Users if the list is long.
+// before them, and with long answers.
 const (
 	Nothing Kind = iota
 	Join         // become a member under a given name (P-12, P-20)

@@ -359,7 +359,9 @@ func (s *Session) settle(_ time.Time, c proto.Command) Answer {
 func (s *Session) settled(now time.Time, a Ask, newest int64) (done bool) {
 	s.flush()
 	if a.Verb == proto.Inbox {
-		s.answerInbox()
+		if !s.broken { // sending may have failed since the request
+			s.answerInbox()
+		}
 		return true
 	}
 	s.place = new(promise)

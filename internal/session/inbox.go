@@ -18,6 +18,14 @@ type inbox struct {
 // size returns the memory that the inbox holds, in bytes.
 func (b *inbox) size() int { return b.held + b.lines.size() }
 
+// InboxSize returns about how many bytes the answer to inbox would queue now.
+func (s *Session) InboxSize() int {
+	if s.inbox == nil {
+		return 0
+	}
+	return s.inbox.bytes + s.inbox.lines.size()
+}
+
 // fewLines is how many messages an inbox has room for even if it may not grow.
 const fewLines = 10
 

@@ -79,7 +79,7 @@ func (*peer) Touch() {}
 func (*peer) Urge()  {}
 func (*peer) Hear()  {}
 
-func (*peer) InTurn(answer func()) { answer() }
+func (p *peer) InTurn(answer func()) { p.world.posted = append(p.world.posted, answer) }
 
 var names = []string{"amy", "bob", "Anonymous3", "no name", ""}
 

@@ -60,7 +60,7 @@ func (u *user) Urge()  {}
 // Hear gives the user its turn at once.
 func (u *user) Hear() { u.Proceed(time.Now()) }
 
-func (*user) InTurn(answer func()) { answer() }
+func (u *user) InTurn(answer func()) { u.at.post(answer) }
 
 func (u *user) String() string { return fmt.Sprintf("#%d at %s", u.number, u.at.name) }
 

@@ -122,9 +122,9 @@ func nameFreeInAnyState(t *conform.ServerT) {
 	}
 	commands, filling := toFillBuffers(t, alice)
 	bob := stalled(t, "bob", alice)
-	_ = bob.SendWithin(conform.Silence, commands) // the server may stop reading (P-71a)
+	_ = bob.SendWithin(conform.Silence, commands)   // the server may stop reading (P-71a)
 	t.Let(conform.Silence + min(filling, stalling)) // a slow server has no unsent answers before
-	bob.Close() // with unread input, that is a reset
+	bob.Close()                                     // with unread input, that is a reset
 	inherits(t, alice, bob)
 }
 
