@@ -42,20 +42,39 @@ func connecting() []*conform.Check {
 	}
 }
 
-// twice is what client-connect learns about a program that connects at its start, and again for its user.
-const twice = "twice"
+// The check client-connect may learn one of these about a program.
+const (
+	twice   = "twice"   // it connects at its start, and again for its user
+	probing = "probing" // for its user, it first tests with an empty connection whether the server is up
+)
 
 func connect(t *conform.ClientT) {
 	t.StartProgram()
 	var early bool
 	t.ChooseWhile(func() { early = !t.ByHand() && t.HasConnected() }, "connect")
-	if p := arrival(t, us); early {
-		t.Manages(func() {
-			if replaces(t, p) {
-				t.Learn(twice)
-			}
-		})
+	p := arrival(t, us)
+	t.Manages(func() {
+		switch {
+		case early && replaces(t, p):
+			t.Learn(twice)
+		case !early && !t.ByHand() && isProbe(t, p):
+			t.Learn(probing)
+		}
+	})
+}
+
+// isProbe reports whether the program closes a connection without a byte, and connects again.
+func isProbe(t *conform.ClientT, p *conform.Peer) bool {
+	for range t.Attempts("the program's first line", t.Timeout()/3) { // an asynchronous client sends none
+		ended := p.IsEnded()
+		if _, spoke := p.Peek(); spoke || p.Pending() != "" {
+			return false
+		}
+		if ended && t.HasConnected() {
+			return true
+		}
 	}
+	return false
 }
 
 // replaces reports whether the program connects again for its user, and uses that connection. A

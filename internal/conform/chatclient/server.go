@@ -61,6 +61,9 @@ func accept(t *conform.ClientT, who string) *conform.Peer {
 			switchMode(t, arrival(t, who+" at first"))
 		}
 	}, "connect")
+	if t.Learned(connectID) == probing {
+		arrival(t, who+" as a test")
+	}
 	return arrival(t, who)
 }
 
