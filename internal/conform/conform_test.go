@@ -134,7 +134,7 @@ func TestSkipQuotesAnUnusualAnswer(t *testing.T) {
 		changed.Store(true)
 		t.Connect("alice")
 	})).Results[0]
-	if result.Status != conform.Skipped || !strings.Contains(result.Message, "too many") {
+	if result.Kind != conform.Unmet || !strings.Contains(result.Message, "too many") {
 		t.Errorf("%s: %s", result.Status, result.Message)
 	}
 }
@@ -445,5 +445,24 @@ func TestCheckBreaks(t *testing.T) {
 	report := run(t, address, check("breaks", func(*conform.ServerT) { panic("oh") }))
 	if !strings.Contains(report.Broken, "breaks") || report.Results[0].Kind != conform.BrokeOff {
 		t.Errorf("%q, %q", report.Broken, report.Results[0].Kind)
+	}
+}
+
+// A check leaves a mistake to the check that covers it. If that one passes, the run must not.
+func TestUnmetNeed(t *testing.T) {
+	address := serve(t, polite(nil))
+	slow := check("slow", func(t *conform.ServerT) { t.Skip("the machine is too slow") })
+	unmet := func(t *conform.ServerT) { t.Unmet("it requires a newline") }
+	for want, cover := range map[string]func(*conform.ServerT){
+		"skipped failed skipped passed":  func(*conform.ServerT) {},
+		"skipped skipped skipped failed": func(t *conform.ServerT) { t.Fail(conform.WrongLine, "a newline", "none came") },
+	} {
+		var got []string
+		for _, r := range run(t, address, slow, check("first", unmet), check("second", unmet), check("cover", cover)).Results {
+			got = append(got, string(r.Status))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("got %v, want %s", got, want)
+		}
 	}
 }

@@ -186,7 +186,7 @@ func (p *Peer) OutlastsSilence(request string) {
 	for range 2 {
 		p.Send(request)
 		if _, ok := p.Line(p.t.opts.Timeout); !ok {
-			p.t.Skip("it requires two answers to %s, which did not come", Quote(request+"\n"))
+			p.t.Unmet("it requires two answers to %s, which did not come", Quote(request+"\n"))
 		}
 	}
 	p.t.Note("The client %s sends nothing for %v.", p.Who, Idle)

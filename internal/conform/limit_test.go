@@ -209,3 +209,22 @@ func TestEndlessAnswers(t *testing.T) {
 		}
 	}
 }
+
+// Lines of others are stored too, and a check may have hundreds of connections.
+func TestOverheardLinesOfAllConnections(t *testing.T) {
+	noise := strings.Repeat("msg a "+strings.Repeat("x", 4000)+"\n", 1000)
+	opts := conform.Options{Address: serve(t, polite(map[string]string{"noise": noise + "done\n"})), Timeout: time.Minute, Once: true}
+	stored := 0
+	report := runWith(t.Context(), t, opts, check("crowd", func(t *conform.ServerT) {
+		for who := range strings.SplitSeq("abcdef", "") {
+			p := t.Dial(who)
+			p.PassOver(func(line string) bool { return strings.HasPrefix(line, "msg ") })
+			p.Send("noise")
+			p.ExpectLine("done")
+			stored += len(strings.Join(p.Overheard(), ""))
+		}
+	}))
+	if r := report.Results[0]; r.Status != conform.Passed || stored < len(noise) || stored > 17<<20 {
+		t.Errorf("%s: %.200s; %d bytes were stored", r.Status, r.Message, stored)
+	}
+}

@@ -198,10 +198,12 @@ func (p *Peer) passesOver(line string) bool {
 	return p.t.isForeign(line) || p.skips != nil && p.skips(line)
 }
 
-// Limits for the skipped lines that are stored: how many, and how long each may be.
+// Limits for the skipped lines that are stored: how many, how long each may be, and the bytes of all
+// connections of a check.
 const (
-	maxOverheard     = 1000
-	maxOverheardLine = 4096
+	maxOverheard      = 1000
+	maxOverheardLine  = 4096
+	maxOverheardBytes = 16 << 20
 )
 
 func skipAll(string) bool  { return true }
@@ -234,7 +236,8 @@ func (p *Peer) nextUntil(ctx context.Context, skips func(line string) bool) (str
 		case !skips(line):
 			p.charge(line)
 			return line, nil
-		case len(p.overheard) < maxOverheard && len(line) <= maxOverheardLine:
+		case len(p.overheard) < maxOverheard && len(line) <= maxOverheardLine && p.t.overheard < maxOverheardBytes:
+			p.t.overheard += len(line) + lineCost
 			p.overheard = append(p.overheard, line)
 		}
 	}

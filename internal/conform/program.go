@@ -256,16 +256,16 @@ func (t *ServerT) report(result *Result) {
 	}
 }
 
-// Skip is [T.Skip], but gives the end of a started program as the reason. A check sees only that a
+// Unmet is [T.Unmet], but gives the end of a started program as the reason. A check sees only that a
 // line is missing, and would name another check, which may pass.
-func (t *ServerT) Skip(format string, args ...any) {
+func (t *ServerT) Unmet(format string, args ...any) {
 	if slices.ContainsFunc(t.peers, (*Peer).IsEnded) {
 		t.run.host.mayEnd()
 		if start, ending := t.run.host.look(); start == t.start && ending != "" {
-			t.T.Skip("%v: %s", errReplaced, ending)
+			t.T.Unmet("%v: %s", errReplaced, ending)
 		}
 	}
-	t.T.Skip(format, args...)
+	t.T.Unmet(format, args...)
 }
 
 // Survives fails a check that runs alone if a started program ends within a moment. While a runtime

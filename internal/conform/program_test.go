@@ -452,12 +452,12 @@ func TestSkipNamesACrash(t *testing.T) {
 		program := newFake(t, func(net.Conn) bool { return ends })
 		c := check("skips", func(t *conform.ServerT) {
 			t.Dial("alice").Line(t.Timeout())
-			t.Skip(usual)
+			t.Unmet(usual)
 		})
 		c.Phase = conform.Alone
 		report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, c)
-		if r := report.Results[0]; r.Status != conform.Skipped || r.Message != want {
-			t.Errorf("%s: %s; want it skipped: %s", r.Status, r.Message, want)
+		if r := report.Results[0]; (r.Status == conform.Skipped) != ends || r.Message != want { // a crash fails the run already
+			t.Errorf("%s: %s; want: %s", r.Status, r.Message, want)
 		}
 	}
 }

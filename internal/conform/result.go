@@ -37,6 +37,7 @@ const (
 	NotShown     Kind = "not shown"     // a client did not show what it must
 	Ended        Kind = "ended"         // a client program ended too early, without an error
 	Crashed      Kind = "crashed"       // it ended with an error
+	Unmet        Kind = "unmet need"    // a mistake has stopped the check, and no other check has found it
 	BrokeOff     Kind = "broke off"     // the check itself could not continue
 )
 
@@ -65,6 +66,7 @@ type Result struct {
 	byHand     bool   // a person operates the program
 	wasBusy    bool   // the machine, during the check
 	used       bool   // an earlier check has used the same start of the server program
+	unmet      bool   // see [T.Unmet]
 	afresh     bool   // the check has run a second time, on a fresh server
 }
 
@@ -93,6 +95,15 @@ func (r *Report) Count(s Status) int {
 		}
 	}
 	return n
+}
+
+// failUnmet keeps a run from passing if its only sign of a mistake is a skipped check; see [T.Unmet].
+func (r *Report) failUnmet() {
+	first := slices.IndexFunc(r.Results, func(result Result) bool { return result.unmet })
+	if first >= 0 && r.Count(Failed) == 0 && r.Broken == "" && r.Died == "" {
+		result := &r.Results[first]
+		result.Status, result.Kind, result.Expected = Failed, Unmet, "no mistake that stops this check"
+	}
 }
 
 // Points returns the points reached and the total. The total depends only on the checks,
@@ -128,6 +139,9 @@ func (r *Result) isRight() bool { return r.Status == Passed || r.Status == Remar
 func (r *Result) Hint() string {
 	if r.Cause != "" {
 		return ""
+	}
+	if r.Kind == Unmet {
+		return "No other check has met this mistake, so it shows only in some cases. Look for what is special about the last lines."
 	}
 	if strings.HasSuffix(r.Message, onlyWithNext) {
 		return "The line waits in a buffer of the program. Call flush() after you have written it."

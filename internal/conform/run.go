@@ -61,6 +61,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 	for _, c := range checks {
 		report.Results = append(report.Results, r.results[c.ID])
 	}
+	report.failUnmet()
 	return report, nil
 }
 
@@ -431,7 +432,7 @@ func (t *T) result(ended any) Result {
 		}
 	case verdict:
 		result.Status, result.Kind, result.Expected, result.Message = e.status, e.kind, clip(e.expected), clip(e.message)
-		result.Excused = e.excused
+		result.Excused, result.unmet = e.excused, e.unmet
 		if e.status == Failed {
 			result.Cause, result.Habit = clip(e.cause), t.habit
 		}

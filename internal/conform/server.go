@@ -135,10 +135,10 @@ func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 		p.missing(want.IfMissing(func(string) string { return noMoreClients }), err)
 	}
 	if err != nil {
-		t.Skip("it requires an answer to %s, which did not come", Quote(t.fence.Command))
+		t.Unmet("it requires an answer to %s, which did not come", Quote(t.fence.Command))
 	}
 	if !t.fence.Is(line) {
-		t.Skip("it requires the usual answer to %s, but got %s", Quote(t.fence.Command), Quote(line+"\n"))
+		t.Unmet("it requires the usual answer to %s, but got %s", Quote(t.fence.Command), Quote(line+"\n"))
 	}
 	t.served = true
 	t.run.answered.Store(true)
@@ -151,7 +151,7 @@ func (t *ServerT) Login(who string) *Peer {
 	p := t.Connect(who)
 	p.Send("login " + p.Name)
 	if line, err := p.next(t.opts.Timeout); err != nil || line != "loginok" {
-		t.Skip("it requires a login, which failed: see the checks of P-22")
+		t.Unmet("it requires a login, which failed: see the checks of P-22")
 	}
 	return p
 }

@@ -37,6 +37,7 @@ type T struct {
 	remarks   []string
 	habit     *Habit // what other checks overlook if this one fails
 	taken     int    // see [maxTaken]
+	overheard int    // see [maxOverheardBytes]
 	lesson    string // see [T.Learn]
 }
 
@@ -182,6 +183,7 @@ func (t *T) Learned(id string) string { return t.learned(id) }
 type verdict struct {
 	status   Status
 	excused  bool
+	unmet    bool
 	kind     Kind
 	expected string
 	message  string
@@ -202,6 +204,12 @@ func (t *T) FailBecause(cause string, kind Kind, expected, format string, args .
 // Skip ends the check without a verdict and says why.
 func (t *T) Skip(format string, args ...any) {
 	panic(verdict{status: Skipped, message: fmt.Sprintf(format, args...)})
+}
+
+// Unmet skips a check that has met a mistake which another check covers. If no check of the run fails,
+// the mistake shows only here. Then the first such check fails after all.
+func (t *T) Unmet(format string, args ...any) {
+	panic(verdict{status: Skipped, unmet: true, message: fmt.Sprintf(format, args...)})
 }
 
 // Excuse skips a check of something that the assignment does not require. The program

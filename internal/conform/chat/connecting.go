@@ -373,7 +373,7 @@ func reaches(t *conform.ServerT, alice, bob *conform.Peer) bool {
 	publish(t, alice, sent)
 	line, ok := bob.Line(conform.Poll)
 	if ok && !publicMessage(sent).Is(line) {
-		t.Skip("it requires public messages, but this came instead: %s; see msg-reaches-others", conform.Quote(line+"\n"))
+		t.Unmet("it requires public messages, but this came instead: %s; see msg-reaches-others", conform.Quote(line+"\n"))
 	}
 	return ok
 }

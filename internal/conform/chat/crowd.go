@@ -164,7 +164,7 @@ func (g *gathering) take(e *ear, line string) (text string, known bool) {
 func (g *gathering) whole() {
 	for _, e := range g.ears {
 		if len(e.torn) > 0 {
-			g.t.Skip("it requires whole lines, but %s got %s: see crowd-whole-lines and the checks of P-6 and P-8", e.Who, conform.Quote(e.torn[0]+"\n"))
+			g.t.Unmet("it requires whole lines, but %s got %s: see crowd-whole-lines and the checks of P-6 and P-8", e.Who, conform.Quote(e.torn[0]+"\n"))
 		}
 	}
 }

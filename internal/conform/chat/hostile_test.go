@@ -196,7 +196,7 @@ func (c *torrentConn) Read(p []byte) (int, error) {
 func TestCrowdKeepsFewTornLines(t *testing.T) {
 	var chosen atomic.Bool
 	r := runAlone(t, "crowd-sender-order", through(parley(t, block), func(c net.Conn) net.Conn { return &torrentConn{Conn: c, chosen: &chosen} }))
-	if r.Status != conform.Skipped || !strings.Contains(r.Message, "whole lines") {
+	if r.Kind != conform.Unmet || !strings.Contains(r.Message, "whole lines") {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

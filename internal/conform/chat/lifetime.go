@@ -185,7 +185,7 @@ func needsLongLines(t *conform.ServerT) {
 	first, ok := peers[0].Line(t.Timeout())
 	got, heard := peers[1].Line(t.Timeout())
 	if !ok || !msgok.Is(first) || !heard || !publicMessage(text).Is(got) {
-		t.Skip("it requires lines of %d bytes, but one of them did not arrive", floodLine)
+		t.Unmet("it requires lines of %d bytes, but one of them did not arrive", floodLine)
 	}
 	peers[0].Leave()
 	peers[1].Leave()
@@ -285,7 +285,7 @@ func effectsBeforeAnswers(t *conform.ServerT) {
 		name := t.Name(fmt.Sprintf("bob%d", i))
 		bob.Send("login " + name)
 		if got := answer(t, bob); got != "loginok" {
-			t.Skip("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
+			t.Unmet("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
 		}
 		if i%2 == 0 {
 			listed(t, namesAsked(alice), name)

@@ -154,7 +154,7 @@ func usersOrder(t *conform.ServerT) {
 	for _, i := range []int{2, 0, 3, 1} {
 		peers[i].Send("login " + peers[i].Name)
 		if got := answer(t, peers[i]); got != "loginok" {
-			t.Skip("it requires a login, which failed: see the checks of P-22")
+			t.Unmet("it requires a login, which failed: see the checks of P-22")
 		}
 	}
 	inOrder(t, namesAsked(peers[3]), peers[0].Name, peers[1].Name, peers[2].Name, peers[3].Name)
@@ -165,7 +165,7 @@ func usersRename(t *conform.ServerT) {
 	alice, bob, carol, newName := peers[0], peers[1], peers[2], t.Name("robert")
 	bob.Send("login " + newName)
 	if got := answer(t, bob); got != "loginok" {
-		t.Skip("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
+		t.Unmet("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
 	}
 	list := namesAsked(alice)
 	if slices.Contains(list, bob.Name) {
@@ -206,7 +206,7 @@ func usersGone(t *conform.ServerT, leave func(*conform.Peer)) *conform.Peer {
 	alice, bob := peers[0], peers[1]
 	alice.PassOver(isMessage)
 	if !slices.Contains(namesAsked(alice), bob.Name) {
-		t.Skip("it requires a list that contains bob while he is connected: see the checks of P-55")
+		t.Unmet("it requires a list that contains bob while he is connected: see the checks of P-55")
 	}
 	leave(bob)
 	awaitGone(t, alice, bob, bob.Name)
@@ -265,5 +265,5 @@ func awaitMember(t *conform.ServerT, alice, bob *conform.Peer) {
 			return
 		}
 	}
-	t.Skip("it requires that public messages reach a silent client: see member-before-speaking")
+	t.Unmet("it requires that public messages reach a silent client: see member-before-speaking")
 }

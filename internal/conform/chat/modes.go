@@ -290,7 +290,7 @@ func inboxBelongsToConnection(t *conform.ServerT) {
 	publish(t, bob, first)
 	alice.Send("login " + t.Name("alicia"))
 	if got := answer(t, alice); got != "loginok" {
-		t.Skip("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
+		t.Unmet("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
 	}
 	publish(t, bob, second)
 	compare(t, alice, read(t, alice), []string{"msg " + bob.Name + " " + first, "msg " + bob.Name + " " + second})
@@ -302,7 +302,7 @@ func inboxBelongsToConnection(t *conform.ServerT) {
 	next := t.Connect("next")
 	next.Send("login " + t.Name("alicia"))
 	if got := answer(t, next); got != "loginok" {
-		t.Skip("it requires the name of a departed client, but the login was answered with %s: see the checks of P-11", conform.Quote(got+"\n"))
+		t.Unmet("it requires the name of a departed client, but the login was answered with %s: see the checks of P-11", conform.Quote(got+"\n"))
 	}
 	mode(next, "sync")
 	if got := read(t, next); len(got) > 0 {

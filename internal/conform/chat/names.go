@@ -411,7 +411,7 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 		if got := answer(t, alice); got == "loginok" && bad != bob.Name {
 			return // name-with-space covers that
 		} else if !strings.HasPrefix(got, "loginerr") {
-			t.Skip("it requires a refused login, but this one was answered with %s", conform.Quote(got+"\n"))
+			t.Unmet("it requires a refused login, but this one was answered with %s", conform.Quote(got+"\n"))
 		}
 		text := t.Text("who is this now?")
 		publish(t, alice, text)

@@ -209,8 +209,8 @@ func stalled(t *conform.ServerT, who string, witness *conform.Peer) *conform.Pee
 			return p
 		}
 	}
-	t.Skip("it requires a login in sync mode, which failed: see the checks of P-22 and P-40")
-	panic("unreachable: Skip ends the check")
+	t.Unmet("it requires a login in sync mode, which failed: see the checks of P-22 and P-40")
+	panic("unreachable: Unmet ends the check")
 }
 
 // toFillBuffers returns commands with more answers than any system buffers, and about how long the
@@ -233,6 +233,6 @@ func timeToAnswer(t *conform.ServerT, p *conform.Peer, n int) time.Duration {
 			return time.Since(began) * time.Duration(n) / sample
 		}
 	}
-	t.Skip("it requires answers to %d commands in one segment, but only %d came", sample, answers)
+	t.Unmet("it requires answers to %d commands in one segment, but only %d came", sample, answers)
 	return 0
 }

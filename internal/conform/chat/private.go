@@ -173,7 +173,7 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 			t.FailBecause("it overlooks the sender's login: check the condition, and store the login for each connection", conform.WrongLine,
 				"a private message to bob", "alice got %s", conform.Quote(got+"\n"))
 		}
-		t.Skip("it requires private messages, but none arrived: see privmsg-delivered")
+		t.Unmet("it requires private messages, but none arrived: see privmsg-delivered")
 	}
 	first := answer(t, alice)
 	hearsNothing(t, carol, "it sends private messages to others than the recipient")
@@ -306,7 +306,7 @@ func privmsgOrderOfErrors(t *conform.ServerT) {
 	}
 	alice.Send("login " + alice.Name)
 	if answer(t, alice) != "loginok" {
-		t.Skip("it requires a login, which failed: see the checks of P-22")
+		t.Unmet("it requires a login, which failed: see the checks of P-22")
 	}
 	t.Note("After the login, a missing text counts before an unknown recipient.")
 	alice.Send("privmsg " + nobody)
@@ -370,7 +370,7 @@ func privmsgAfterRename(t *conform.ServerT) {
 	alice, bob, newName := peers[0], peers[1], t.Name("robert")
 	bob.Send("login " + newName)
 	if got := answer(t, bob); got != "loginok" {
-		t.Skip("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
+		t.Unmet("it requires a second login, which was answered with %s: see the checks of P-22", conform.Quote(got+"\n"))
 	}
 	alice.Send(privmsg(bob.Name, t.Text("to nobody")))
 	alice.ExpectLine(incorrectRecipient)

@@ -365,7 +365,7 @@ func othersListed(t *conform.ServerT, p *conform.Peer) int {
 	p.Send("users")
 	list, ok := strings.CutPrefix(answer(t, p), "users")
 	if !ok {
-		t.Skip("it requires the answer to `users`, to know the number of clients")
+		t.Unmet("it requires the answer to `users`, to know the number of clients")
 	}
 	names := strings.Fields(list)
 	if strings.Contains(list, p.Name) { // other checks cover brackets and commas

@@ -181,8 +181,8 @@ func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
 	if t.Course() {
 		t.Excuse(noFilter)
 	}
-	t.Skip("it requires a block for spam, which did not begin: see spam-eleventh-refused")
-	panic("unreachable: Skip ends the check")
+	t.Unmet("it requires a block for spam, which did not begin: see spam-eleventh-refused")
+	panic("unreachable: Unmet ends the check")
 }
 
 // blockedAfterAPause is blocked with a pause before the eleventh message. That shows from which message

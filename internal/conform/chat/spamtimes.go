@@ -114,5 +114,5 @@ func spamBlockPrivate(t *conform.ServerT) {
 			return
 		}
 	}
-	t.Skip("it requires a block for spam, which did not begin: see spam-counts-messages")
+	t.Unmet("it requires a block for spam, which did not begin: see spam-counts-messages")
 }

@@ -104,7 +104,7 @@ func publish(t *conform.ServerT, speaker *conform.Peer, text string) string {
 func answer(t *conform.ServerT, p *conform.Peer) string {
 	line, ok := p.Line(t.Timeout())
 	if !ok {
-		t.Skip("it requires an answer to each message, but none came to %s: see every-command-answered", p.Who)
+		t.Unmet("it requires an answer to each message, but none came to %s: see every-command-answered", p.Who)
 	}
 	return line
 }
@@ -118,7 +118,7 @@ func usual(t *conform.ServerT, p *conform.Peer, command string) string {
 	p.Send(command)
 	line, ok := p.Line(t.Timeout())
 	if !ok {
-		t.Skip("it requires an answer to %s, which did not come", conform.Quote(command+"\n"))
+		t.Unmet("it requires an answer to %s, which did not come", conform.Quote(command+"\n"))
 	}
 	return line
 }
@@ -181,11 +181,11 @@ func settled(peers ...*conform.Peer) {
 func heardPublicly(t *conform.ServerT, p *conform.Peer, text string) (sender string) {
 	line, ok := p.Line(t.Timeout())
 	if !ok {
-		t.Skip("it requires that public messages reach %s, which this one did not: see msg-reaches-others", p.Who)
+		t.Unmet("it requires that public messages reach %s, which this one did not: see msg-reaches-others", p.Who)
 	}
 	sender, rest, _ := strings.Cut(strings.TrimPrefix(line, "msg "), " ")
 	if !strings.HasPrefix(line, "msg ") || rest != text {
-		t.Skip("it requires public messages, but this came instead: %s; see msg-reaches-others", conform.Quote(line+"\n"))
+		t.Unmet("it requires public messages, but this came instead: %s; see msg-reaches-others", conform.Quote(line+"\n"))
 	}
 	return sender
 }

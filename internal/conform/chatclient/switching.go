@@ -183,7 +183,7 @@ func asksForSync(t *conform.ClientT, p *conform.Peer) {
 		p.Expect(sends("sync"))
 	default: // another word may come instead
 		if !readSync(p, t.Timeout()) {
-			t.Skip("it requires “sync”, which does not come: see %s", syncID)
+			t.Unmet("it requires “sync”, which does not come: see %s", syncID)
 		}
 	}
 }

@@ -74,7 +74,7 @@ var scriptChecks = []*conform.Check{
 				t.Fail(conform.WrongLine, "two numbers with a plus between them", "it sent %s", conform.Quote(line+"\n"))
 			}
 			if isRequest(p.Pending()) {
-				t.Skip("it asks for a sum, but the line does not end: see sumclient-line-end")
+				t.Unmet("it asks for a sum, but the line does not end: see sumclient-line-end")
 			}
 			p.Expect(aRequest()) // fails with the reason
 		},
@@ -229,7 +229,7 @@ func wrongRequest(t *conform.ClientT, p *conform.Peer) { await(t, p, "bla+bla") 
 // needsWrongRequest is wrongRequest if another check covers it.
 func needsWrongRequest(t *conform.ClientT, p *conform.Peer) {
 	if line, ok := p.Line(patience); !ok || strings.TrimSuffix(line, "\r") != "bla+bla" {
-		t.Skip("it requires bla+bla, which did not come: see sumclient-error")
+		t.Unmet("it requires bla+bla, which did not come: see sumclient-error")
 	}
 }
 
@@ -239,7 +239,7 @@ func clientLineEnd(t *conform.ClientT) {
 	const expected = "a request that ends with one LF"
 	switch {
 	case !ok && p.Pending() == "":
-		t.Skip("it sends no request: see sumclient-asks")
+		t.Unmet("it sends no request: see sumclient-asks")
 	case !ok:
 		t.FailBecause("it sends its request without a newline; a server that reads lines waits forever", conform.Timeout, expected, "it sent %s without an LF", conform.Quote(p.Pending()))
 	case strings.HasSuffix(line, "\r"):

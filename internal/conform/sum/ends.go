@@ -30,7 +30,7 @@ var endChecks = []*conform.Check{
 			p.SendTogether("1+2", "3+4", "game over")
 			for _, sum := range []string{"3", "7"} {
 				if line, ok := p.Line(t.Timeout()); !ok || line != sum {
-					t.Skip("it requires an answer to each request of a segment: see sum-two-in-one-segment")
+					t.Unmet("it requires an answer to each request of a segment: see sum-two-in-one-segment")
 				}
 			}
 			closes(t, p)

@@ -95,7 +95,7 @@ func looseAsk(t *conform.ServerT, p *conform.Peer, first bool, a, b *big.Int) {
 		}
 	}
 	if p.Pending() == sum {
-		t.Skip("the sum is correct, but its line does not end: see sum-line-end")
+		t.Unmet("the sum is correct, but its line does not end: see sum-line-end")
 	}
 	p.Expect(conform.Exactly(sum).IfMissing(func(string) string { return whyNoMore(t, p, first) })) // fails with the reason
 	t.Fail(conform.Timeout, conform.Quote(sum+"\n"), "it came to %s later than after %v", p.Who, t.Timeout())
@@ -148,7 +148,7 @@ func lineEnd(t *conform.ServerT) {
 	p.Send("2+3")
 	switch lines := p.LineEnd(); len(lines) {
 	case 0:
-		t.Skip("it does not answer: see sum-adds")
+		t.Unmet("it does not answer: see sum-adds")
 	case 1:
 		if strings.TrimSpace(lines[0]) != lines[0] {
 			t.Overlook(conform.Habit{Says: "white space around each answer", Read: strings.TrimSpace})
