@@ -363,7 +363,7 @@ func (l lifeline) Read(p []byte) (int, error) {
 		if asked || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return 0, err
 		}
-		wait = min(l.patience+time.Duration(sent-l.seen)*time.Second/slowest, idle-wait) - lastLook
+		wait = min(l.patience, idle-wait) - lastLook + time.Duration(sent-l.seen)*time.Second/slowest
 		l.answer(opPing, strconv.AppendInt(nil, sent, 10))
 	}
 }

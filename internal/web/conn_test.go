@@ -90,13 +90,13 @@ func TestTimeForAPong(t *testing.T) {
 		op     byte // of the browser's last frame, which follows the first ping
 		want   time.Duration
 	}{
-		"a line proves nothing":      {Options{}, output, opText, 110 * time.Second},
-		"a pong proves all":          {Options{}, output, opPong, 30 * time.Second},
-		"little output is read soon": {Options{}, slowest, opText, 30 * time.Second},
-		"the time has a limit":       {Options{}, 100 * output, opText, 138 * time.Second},
-		"a longer peer timeout":      {Options{PeerTimeout: time.Minute}, 0, opPong, 70 * time.Second},
-		"a short idle timeout":       {idleAfter(4 * time.Second), 0, opPong, 4 * time.Second},
-		"output does not prolong it": {idleAfter(time.Minute), output, opText, time.Minute},
+		"a line proves nothing":        {Options{}, output, opText, 110 * time.Second},
+		"a pong proves all":            {Options{}, output, opPong, 30 * time.Second},
+		"little output is read soon":   {Options{}, slowest, opText, 30 * time.Second},
+		"the time has a limit":         {Options{}, 100 * output, opText, 138 * time.Second},
+		"a longer peer timeout":        {Options{PeerTimeout: time.Minute}, 0, opPong, 70 * time.Second},
+		"a short idle timeout":         {idleAfter(4 * time.Second), 0, opPong, 4 * time.Second},
+		"its ping waits behind output": {idleAfter(4 * time.Second), output, opText, 102 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			browser, nc := net.Pipe()
