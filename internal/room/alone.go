@@ -11,8 +11,8 @@ import (
 
 // Longer answers than these take turns, so that other commands can pass them.
 const (
-	shortList  = 1000     // members
-	shortInbox = 64 << 10 // bytes
+	shortList  = 1000    // members
+	shortInbox = 4 << 10 // bytes; each line costs work too, and 64 KiB can be a thousand lines
 )
 
 // Alone is the room of a server that is not part of a cluster.

@@ -191,10 +191,9 @@ func TestLongInboxesTakeTurns(t *testing.T) {
 					m.Proceed(time.Now())
 				}
 			}
-			m.Join(r, c, &session.Options{Limits: session.Limits{MaxLine: 100}, InboxLimit: 1, InboxBytes: 1 << 20}, new(session.Stats))
+			m.Join(r, c, &session.Options{Limits: session.Limits{MaxLine: 100}, InboxLimit: 200, InboxBytes: 1 << 20}, new(session.Stats))
 			receive("sync\n")
-			long := "msg bob " + strings.Repeat("x", 100_000) + "\n"
-			m.Deliver(hub.NewBlock([]byte(long), 1))
+			m.Deliver(hub.NewBlock([]byte(strings.Repeat("msg bob x\n", 200)), 200)) // few bytes, but many lines
 			if receive("async\ninbox\n"); output(m) != "modeok\nmodeok\n" || len(c.turns) != 1 {
 				t.Fatalf("%s: %.40q and %d turns", name, output(m), len(c.turns))
 			}
@@ -202,7 +201,7 @@ func TestLongInboxesTakeTurns(t *testing.T) {
 				m.Broken(time.Now())
 			}
 			c.turns[0]()
-			if taken := m.InboxSize() == 0; taken == broken || strings.HasSuffix(output(m), "inbox 1\n"+long) == broken {
+			if taken := m.InboxSize() == 0; taken == broken || strings.Contains(output(m), "inbox 200\nmsg bob x\n") == broken {
 				t.Errorf("%s, broken %v: the inbox was taken: %v; got %.40q", name, broken, taken, output(m))
 			}
 		}
