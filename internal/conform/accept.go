@@ -51,6 +51,18 @@ func (t *ClientT) Accept(who string) *Peer {
 	return p
 }
 
+// IsProbe reports whether the program has only tested with p that the server is up. It then closes p
+// without a byte, and connects again.
+func (t *ClientT) IsProbe(p *Peer) bool {
+	isEmpty := func() bool { _, spoke := p.Peek(); return !spoke && p.Pending() == "" }
+	for end := t.Clock() + t.Timeout()/3; isEmpty() && t.Clock() < end; t.Pause(beat) { // some clients send nothing first
+		if p.IsEnded() && isEmpty() && t.HasConnected() {
+			return true
+		}
+	}
+	return false
+}
+
 // HasConnected reports whether a connection waits for [ClientT.Accept].
 func (t *ClientT) HasConnected() bool { return t.rig.HasConnected(t.ctx) }
 

@@ -46,7 +46,7 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		return answer
 	}
 	connect := func() {
-		if conn != nil && name == "careful-early-probing" || name == "careful-probing-each-time" {
+		if conn != nil && name == "careful-early-probing" || name == "careful-probing-each-time" || name == "careful-probing-once" && answers == nil {
 			if probe, err := net.Dial("tcp", address); err == nil {
 				probe.Close()
 			}
@@ -137,6 +137,7 @@ func TestCarefulClients(t *testing.T) {
 		"careful-early-probing":     {"client-login"},
 		"careful-probing":           {"client-login"},
 		"careful-probing-each-time": {"client-login", "client-reconnect", "client-quit"},
+		"careful-probing-once":      {"client-reconnect"},
 		"careful-early-slow":        {"client-sync"},
 		"careful-asking":            {"client-login-refused"},
 	} {

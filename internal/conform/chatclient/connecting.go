@@ -57,24 +57,10 @@ func connect(t *conform.ClientT) {
 		switch {
 		case early && replaces(t, p):
 			t.Learn(twice)
-		case !early && !t.ByHand() && isProbe(t, p):
+		case !early && t.IsProbe(p):
 			t.Learn(probing)
 		}
 	})
-}
-
-// isProbe reports whether the program closes a connection without a byte, and connects again.
-func isProbe(t *conform.ClientT, p *conform.Peer) bool {
-	for range t.Attempts("the program's first line", t.Timeout()/3) { // an asynchronous client sends none
-		ended := p.IsEnded()
-		if _, spoke := p.Peek(); spoke || p.Pending() != "" {
-			return false
-		}
-		if ended && t.HasConnected() {
-			return true
-		}
-	}
-	return false
 }
 
 // replaces reports whether the program connects again for its user, and uses that connection. A

@@ -61,10 +61,11 @@ func accept(t *conform.ClientT, who string) *conform.Peer {
 			switchMode(t, arrival(t, who+" at first"))
 		}
 	}, "connect")
-	if t.Learned(connectID) == probing {
-		arrival(t, who+" as a test")
+	p := arrival(t, who)
+	if t.Learned(connectID) == probing && t.IsProbe(p) {
+		return arrival(t, who+" again")
 	}
-	return arrival(t, who)
+	return p
 }
 
 // arrival waits for a connection. Only a few checks cover unnecessary lines. The others

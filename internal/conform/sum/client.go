@@ -189,7 +189,12 @@ var answerChecks = []*conform.Check{
 // start starts the program and waits for it to connect.
 func start(t *conform.ClientT) *conform.Peer {
 	t.StartProgram()
-	return t.Accept("client")
+	p := t.Accept("client")
+	if t.IsProbe(p) {
+		p.Ignore()
+		return t.Accept("client again")
+	}
+	return p
 }
 
 func aRequest() conform.Want {

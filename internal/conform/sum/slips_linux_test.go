@@ -32,6 +32,8 @@ server.serve_forever()
 `
 	carelessClient = `
 import socket, sys, time
+if sys.argv[1] == "probe":
+    socket.create_connection(sys.argv[2:]).close()
 slip, conn = sys.argv[1], socket.create_connection(sys.argv[2:])
 for request in b"100+23\n", b"bla+bla\n":
     conn.sendall(request)
@@ -80,6 +82,7 @@ func TestSlipsOfClients(t *testing.T) {
 		{"sleep", "sumclient-pieces", conform.Passed},
 		{"sleep and recv", "sumclient-pieces", conform.Failed},
 		{"none", "sumclient-closes", conform.Passed},
+		{"probe", "sumclient-closes", conform.Passed},
 		{"crash", "sumclient-closes", conform.Remark},
 		{"reconnect", "sumclient-closes", conform.Remark},
 	} {
