@@ -282,3 +282,32 @@ func TestOddAnswerWithoutNewline(t *testing.T) {
 		}
 	}
 }
+
+// slowConn makes a server seem to need more than a second for eleven messages.
+type slowConn struct{ net.Conn }
+
+func (c slowConn) Write(p []byte) (int, error) {
+	for line := range bytes.Lines(p) {
+		if _, err := c.Conn.Write(line); err != nil {
+			return 0, err
+		}
+		if bytes.HasPrefix(line, []byte("msg ")) {
+			<-time.After(120 * time.Millisecond)
+		}
+	}
+	return len(p), nil
+}
+
+// A correct server may keep a check from running. That is not an unmet need, which would fail the run.
+func TestPermittedHindrancesAreSkipped(t *testing.T) {
+	t.Parallel()
+	for id, opts := range map[string]conform.Options{
+		"spam-block-ends":             through(parley(t, block), func(c net.Conn) net.Conn { return slowConn{c} }),
+		"silent-reader-stalls-nobody": {Address: parley(t, block, func(o *server.Options) { o.MaxLine = 4096 })},
+	} {
+		opts.Dialect = conform.DialectParley
+		if r := runAlone(t, id, opts); r.Status != conform.Skipped {
+			t.Errorf("%s %s: %s", id, r.Status, r.Message)
+		}
+	}
+}

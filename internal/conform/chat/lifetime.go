@@ -183,6 +183,9 @@ func needsLongLines(t *conform.ServerT) {
 	peers[0].PassOver(isMessage)
 	peers[0].Send("msg " + text)
 	first, ok := peers[0].Line(t.Timeout())
+	if isError(first) { // P-8 lets a server have a lower limit
+		t.Skip("it requires lines of %d bytes, but one was answered with %s", floodLine, conform.Quote(first+"\n"))
+	}
 	got, heard := peers[1].Line(t.Timeout())
 	if !ok || !msgok.Is(first) || !heard || !publicMessage(text).Is(got) {
 		t.Unmet("it requires lines of %d bytes, but one of them did not arrive", floodLine)

@@ -170,9 +170,10 @@ type block struct {
 // blocked connects a client and causes a block. If that fails, it skips the check:
 // another check covers that.
 func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
+	var begun time.Time
 	for _, who := range []string{"alice", "alicia"} { // a server that counts by full seconds may begin a new one
 		p := connect(who)
-		begun := time.Now()
+		begun = time.Now()
 		if got, number := orTwelfth(t, p, burst(t, p)); isMessageError(got) {
 			return block{inPublic(p), begun, time.Now(), number}
 		}
@@ -181,8 +182,19 @@ func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
 	if t.Course() {
 		t.Excuse(noFilter)
 	}
-	t.Unmet("it requires a block for spam, which did not begin: see spam-eleventh-refused")
-	panic("unreachable: Unmet ends the check")
+	noBlock(t, begun, "spam-eleventh-refused")
+	panic("unreachable: noBlock ends the check")
+}
+
+// tooSlowForSpam is why a check of the spam filter is skipped for a correct server.
+const tooSlowForSpam = "this server takes more than a second for eleven messages, so that they are not spam"
+
+// noBlock ends a check whose eleven messages since begun have caused no block. The check id covers that.
+func noBlock(t *conform.ServerT, begun time.Time, id string) {
+	if time.Since(begun) >= time.Second {
+		t.Skip(tooSlowForSpam)
+	}
+	t.Unmet("it requires a block for spam, which did not begin: see %s", id)
 }
 
 // blockedAfterAPause is blocked with a pause before the eleventh message. That shows from which message
@@ -222,7 +234,7 @@ func spamEleventhRefused(t *conform.ServerT) {
 		t.Note("All were accepted. The server may have counted some of them in the next second, so this is repeated.")
 	}
 	if msgok.Is(got) && slow {
-		t.Skip("this server takes more than a second for eleven messages, so that they are not spam")
+		t.Skip(tooSlowForSpam)
 	}
 	if msgok.Is(got) && t.Course() {
 		t.Excuse(noFilter)

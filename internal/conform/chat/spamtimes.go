@@ -102,8 +102,10 @@ func spamBlockPrivate(t *conform.ServerT) {
 	if !canTimePrivate(t) {
 		return
 	}
+	var first time.Time
 	for _, who := range []string{"alice", "alicia", "alina"} { // on a busy machine, the second may be over
 		v := toItself(t, who)
+		first = time.Now()
 		letsAll(t, v, rate)
 		begun := time.Now()
 		v.say(t, "one too many")
@@ -114,5 +116,5 @@ func spamBlockPrivate(t *conform.ServerT) {
 			return
 		}
 	}
-	t.Unmet("it requires a block for spam, which did not begin: see spam-counts-messages")
+	noBlock(t, first, "spam-counts-messages")
 }
