@@ -31,6 +31,7 @@ type Standing struct {
 	Absent  *conform.AbsentError // the server does not listen
 
 	skipped []conform.Result // of required checks that could not run, by step
+	unmet   *conform.Report  // of the first of them that has met a mistake; see [conform.T.Unmet]
 	warning string           // the first one; see [conform.T.Warn]
 }
 
@@ -64,6 +65,8 @@ func (p *Program) assess(ctx context.Context, check func(*Standing) error) (*Sta
 		s.Step, s.Furthest, s.Failure = 1, 0, nil
 	case err != nil:
 		return nil, err
+	case s.isUncertain() && s.unmet != nil: // no later check has found that mistake
+		s.Failure, s.Step = s.unmet, s.unmet.Results[0].Check.Step
 	}
 	return s, nil
 }
@@ -177,6 +180,10 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	case first == nil && run.Broken != "":
 		return nil, errors.New(strings.Replace(run.Broken, "--limit", "limits.time in course.toml", 1))
 	case first == nil && run.Died == "":
+		run.Results = slices.DeleteFunc(run.Results, func(r conform.Result) bool { return r.Kind != conform.Unmet })
+		if run.Overlooked = nil; s.unmet == nil && len(run.Results) > 0 {
+			s.unmet = run
+		}
 		return nil, nil
 	}
 	run.Results, run.Broken, run.Overlooked = first, "", nil
@@ -201,6 +208,9 @@ func (p *Program) basicsFirst(checks []*conform.Check) []*conform.Check {
 func (s *Standing) note(result *conform.Result) {
 	s.warning = cmp.Or(s.warning, conform.Warning(result.Remarks))
 	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check == result.Check })
+	if s.unmet != nil && s.unmet.Results[0].Check == result.Check {
+		s.unmet = nil
+	}
 	if result.Status == conform.Skipped && !result.Excused {
 		s.skipped = append(s.skipped, *result)
 		slices.SortStableFunc(s.skipped, func(a, b conform.Result) int { return a.Check.Step - b.Check.Step })

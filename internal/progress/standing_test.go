@@ -247,6 +247,15 @@ func TestSkippedChecksDoNotPass(t *testing.T) {
 	s.check(conform.Client, 5, "✓?·", "some could not run", "client-login", "Step 5:")
 }
 
+// Only a check that prepares something else meets this mistake.
+func TestUnmetNeedDoesNotPass(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	const send = `handler.send(f"msg {self.name} {text}")`
+	s.solve(conform.Server, 21, send, "(handler.is_authorized and not self.is_authorized) or "+send)
+	s.check(conform.Server, 21, "does not pass yet", "unmet need")
+}
+
 // A check that cannot prove a mistake still has to name it.
 func TestWarningIsShown(t *testing.T) {
 	t.Parallel()
