@@ -186,10 +186,10 @@ func blocked(t *conform.ServerT, connect func(string) *conform.Peer) block {
 	panic("unreachable: noBlock ends the check")
 }
 
-// tooSlowForSpam is why a check of the spam filter is skipped for a correct server.
+// tooSlowForSpam is a reason to skip a check.
 const tooSlowForSpam = "this server takes more than a second for eleven messages, so that they are not spam"
 
-// noBlock ends a check whose eleven messages since begun have caused no block. The check id covers that.
+// noBlock ends a check whose messages since begun have caused no block. Another check covers that.
 func noBlock(t *conform.ServerT, begun time.Time, id string) {
 	if time.Since(begun) >= time.Second {
 		t.Skip(tooSlowForSpam)
