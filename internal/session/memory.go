@@ -103,8 +103,13 @@ func (l *Life) alone() (inbox, waiting int) {
 	return l.aside, waiting
 }
 
+// fewBytes is more than a client's first commands. While only these wait, the session still reads. So
+// the connection holds nothing for it, and a crowd that arrives must not be disconnected for that.
+const fewBytes = 1 << 10
+
+// linesWait reports whether input and output may pile up in the connection.
 func (l *Life) linesWait() bool {
-	return l.state == Full || l.state <= Asking && len(l.lines.Rest()) > 0
+	return l.state == Full || l.state <= Asking && len(l.lines.Rest()) > fewBytes
 }
 
 // maxSending is the most memory for copies of the output in one write. All connections that make

@@ -339,8 +339,11 @@ func TestTransportCounts(t *testing.T) {
 		t.Errorf("nothing waits, and %d bytes are held", m.Held())
 	}
 	r.later(session.Page)
-	if p.send("history\nhelp\n"); m.Held() < r.opts.Transport {
-		t.Errorf("a line waits behind a query, and only %d bytes are held", m.Held())
+	if p.send("history\nhelp\n"); m.Held() >= r.opts.Transport {
+		t.Errorf("one line waits behind a query, and %d bytes are held", m.Held())
+	}
+	if p.send(strings.Repeat("help\n", 300)); m.Held() < r.opts.Transport {
+		t.Errorf("many lines wait behind a query, and only %d bytes are held", m.Held())
 	}
 }
 
