@@ -55,9 +55,13 @@ func (t *ClientT) Accept(who string) *Peer {
 // without a byte, and connects again.
 func (t *ClientT) IsProbe(p *Peer) bool {
 	isEmpty := func() bool { _, spoke := p.Peek(); return !spoke && p.Pending() == "" }
-	for end := t.Clock() + t.Timeout()/3; isEmpty() && t.Clock() < end; t.Pause(beat) { // some clients send nothing first
-		if p.IsEnded() && isEmpty() && t.HasConnected() {
-			return true
+	within := t.Timeout() / 3 // some clients send nothing first
+	for began := t.Clock(); isEmpty() && t.Clock()-began < within; t.Pause(beat) {
+		if p.IsEnded() && isEmpty() {
+			if t.HasConnected() {
+				return true
+			}
+			within = t.ConnectTime()
 		}
 	}
 	return false

@@ -50,6 +50,9 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 			if probe, err := net.Dial("tcp", address); err == nil {
 				probe.Close()
 			}
+			if name == "careful-probing-once" {
+				<-time.After(conform.DefaultTimeout / 2)
+			}
 		}
 		if conn == nil || strings.HasPrefix(name, "careful-early-twice") {
 			if name == "careful-slow" || name == "careful-early-twice-slow" && conn != nil {
