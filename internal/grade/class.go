@@ -305,7 +305,7 @@ func (g *Grade) mistakes(step *Step) (lines []string) {
 		}
 	}
 	if skipped > 0 {
-		lines = append(lines, fmt.Sprintf("checks that did not run, because others failed: %d", skipped))
+		lines = append(lines, fmt.Sprintf("checks that could not run: %d", skipped))
 	}
 	return lines
 }

@@ -173,7 +173,7 @@ func TestGradescope(t *testing.T) {
 	for name, want := range map[string]string{
 		"alice": `{"score":3,"output":"","tests":[{"name":"client, step 1","score":3,"max_score":3,"output":""}]}`,
 		"bob":   `{"output":"client: no check could run"}`,
-		"carol": `{"score":0,"output":"","tests":[{"name":"client, step 1","score":0,"max_score":3,"output":"checks that did not run, because others failed: 1"}]}`,
+		"carol": `{"score":0,"output":"","tests":[{"name":"client, step 1","score":0,"max_score":3,"output":"checks that could not run: 1"}]}`,
 	} {
 		opts.Only = []string{name}
 		class, err := grade.Run(t.Context(), opts)

@@ -298,16 +298,21 @@ func (c slowConn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A correct server may keep a check from running. That is not an unmet need, which would fail the run.
-func TestPermittedHindrancesAreSkipped(t *testing.T) {
+// A slow server has no spam. That is not an unmet need, which would fail the run.
+func TestTooSlowForABlock(t *testing.T) {
 	t.Parallel()
-	for id, opts := range map[string]conform.Options{
-		"spam-block-ends":             through(parley(t, block), func(c net.Conn) net.Conn { return slowConn{c} }),
-		"silent-reader-stalls-nobody": {Address: parley(t, block, func(o *server.Options) { o.MaxLine = 4096 })},
-	} {
-		opts.Dialect = conform.DialectParley
-		if r := runAlone(t, id, opts); r.Status != conform.Skipped {
-			t.Errorf("%s %s: %s", id, r.Status, r.Message)
-		}
+	opts := through(parley(t, block), func(c net.Conn) net.Conn { return slowConn{c} })
+	opts.Dialect = conform.DialectParley
+	if r := runAlone(t, "spam-block-ends", opts); r.Status != conform.Skipped {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// A lower limit of lines is allowed (P-8). It must neither cost points nor hide a mistake.
+func TestFloodWithShorterLines(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{Address: parley(t, block, func(o *server.Options) { o.MaxLine = 4096 })}
+	if r := runAlone(t, "silent-reader-stalls-nobody", opts); r.Status != conform.Passed {
+		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

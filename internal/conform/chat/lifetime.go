@@ -104,16 +104,22 @@ const (
 	floodSpeakers = 105
 )
 
-// longMessage returns a message of this length with its number.
-func longMessage(t *conform.ServerT, number int) string {
+// longLines is the length of the lines of a flood: floodLine, or half of it.
+type longLines int
+
+// speakers returns how many speakers publish as many bytes as n do with lines of floodLine.
+func (l longLines) speakers(n int) int { return n * floodLine / int(l) }
+
+// message returns a message of this length with its number.
+func (l longLines) message(t *conform.ServerT, number int) string {
 	token := t.Text("")
-	return fmt.Sprintf("line %d,%s", number, strings.Repeat(token, (floodLine-20)/len(token)))
+	return fmt.Sprintf("line %d,%s", number, strings.Repeat(token, (int(l)-20)/len(token)))
 }
 
-// tenLong returns the texts of one speaker in a flood.
-func tenLong(t *conform.ServerT, speaker int) (texts []string) {
+// ten returns the texts of one speaker in a flood.
+func (l longLines) ten(t *conform.ServerT, speaker int) (texts []string) {
 	for i := range 10 {
-		texts = append(texts, longMessage(t, speaker*10+i+1))
+		texts = append(texts, l.message(t, speaker*10+i+1))
 	}
 	return texts
 }
@@ -176,22 +182,25 @@ func failIfLate(t *conform.ServerT, late string) {
 	}
 }
 
-// needsLongLines skips the check if a long line does not arrive.
-func needsLongLines(t *conform.ServerT) {
+// needsLongLines returns the length for a flood, and skips the check if such a line does not arrive.
+func needsLongLines(t *conform.ServerT) longLines {
 	peers := room(t, "caller", "hearer")
-	text := longMessage(t, 0)
 	peers[0].PassOver(isMessage)
-	peers[0].Send("msg " + text)
+	long := longLines(floodLine)
+	peers[0].Send("msg " + long.message(t, 0))
 	first, ok := peers[0].Line(t.Timeout())
 	if isError(first) { // P-8 lets a server have a lower limit
-		t.Skip("it requires lines of %d bytes, but one was answered with %s", floodLine, conform.Quote(first+"\n"))
+		long /= 2
+		peers[0].Send("msg " + long.message(t, 0))
+		first, ok = peers[0].Line(t.Timeout())
 	}
 	got, heard := peers[1].Line(t.Timeout())
-	if !ok || !msgok.Is(first) || !heard || !publicMessage(text).Is(got) {
-		t.Unmet("it requires lines of %d bytes, but one of them did not arrive", floodLine)
+	if !ok || !msgok.Is(first) || !heard || !publicMessage(long.message(t, 0)).Is(got) {
+		t.Unmet("it requires lines of %d bytes, but one of them did not arrive", long)
 	}
 	peers[0].Leave()
 	peers[1].Leave()
+	return long
 }
 
 // readsLittle minimises the system's buffer for a connection that does not read.
@@ -215,17 +224,17 @@ func unread(t *conform.ServerT, who string, prepare func(net.Conn), witness *con
 // talkPastSilent floods the chat while one connection does not read. A listener must
 // still get every line.
 func talkPastSilent(t *conform.ServerT, listener *conform.Peer) *conform.Peer {
-	needsLongLines(t)
+	long := needsLongLines(t)
 	listener.PassOver(func(line string) bool {
 		return isMessage(line) && (!strings.Contains(line, " line ") || strings.Contains(line, " line 0,"))
 	})
 	t.Note("The client silent never reads. Meanwhile %d clients, one after the other, publish ten messages of %d bytes each: %d MiB in all.",
-		floodSpeakers, floodLine, floodSpeakers*10*floodLine>>20)
+		long.speakers(floodSpeakers), long, floodSpeakers*10*floodLine>>20)
 	var silent *conform.Peer
 	failIfLate(t, t.InTime(func(attempt int) string {
 		silent = unread(t, fmt.Sprintf("silent%d", attempt), readsLittle, listener)
 		silent.Send("login " + silent.Name)
-		_, late := talk(t, t.AllOf(floodSpeakers, "speakers"), tenLong, listener, silent)
+		_, late := talk(t, t.AllOf(long.speakers(floodSpeakers), "speakers"), long.ten, listener, silent)
 		return late
 	}))
 	settled(listener)
@@ -249,16 +258,16 @@ func silentReaderDisconnected(t *conform.ServerT) {
 }
 
 func lateReaderLosesNothing(t *conform.ServerT) {
-	needsLongLines(t)
+	long := needsLongLines(t)
 	alice := chatter(t, "alice")
-	const speakers = 12 // beyond 1 MiB, the server may disconnect it (P-71)
+	speakers := long.speakers(12) // beyond 1 MiB, the server may disconnect it (P-71)
 	t.Note("The client late reads nothing while %d others publish ten messages of %d bytes each, %d KiB in all. Alice gets them at once.",
-		speakers, floodLine, speakers*10*floodLine>>10)
+		speakers, long, speakers*10*int(long)>>10)
 	var sent []string
 	var reader *conform.Peer
 	failIfLate(t, t.InTime(func(attempt int) (late string) {
 		reader = unread(t, fmt.Sprintf("late%d", attempt), nil, alice)
-		sent, late = talk(t, t.UpTo(speakers, "speakers"), tenLong, alice, reader)
+		sent, late = talk(t, t.UpTo(speakers, "speakers"), long.ten, alice, reader)
 		if late != "" {
 			reader.Close()
 		}

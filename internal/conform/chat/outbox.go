@@ -40,7 +40,7 @@ func outboxLimit(t *conform.ServerT) {
 	})
 }
 
-// wide is like tenLong, with the same bytes in n texts. So a limit of messages fits only one n. A limit
+// wide is like [longLines.ten], with the same bytes in n texts. So a limit of messages fits only one n. A limit
 // of characters fits none, because most of them have three bytes.
 func wide(n int) func(*conform.ServerT, int) []string {
 	return func(t *conform.ServerT, speaker int) (texts []string) {
