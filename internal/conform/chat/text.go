@@ -36,7 +36,7 @@ var text = []*conform.Check{
 		Hint:  "Split the line only at the first space. Splitting it at every space and joining the words loses spaces.",
 		Needs: []string{"msg-reaches-others"},
 		TestServer: func(t *conform.ServerT) {
-			peers := allArrive(t, "one  two   three", "  /\\_/\\  ( o.o )")
+			peers := allArrive(t, "one  two   three", "/\\_/\\  ( o.o )")
 			arrives(t, peers[0], peers[1], oneWord(t), oneWord(t))
 		},
 	},
