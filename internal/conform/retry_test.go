@@ -178,17 +178,19 @@ func TestOnePauseProvesNoCause(t *testing.T) {
 	}
 }
 
-// A pause during a login must not cost the points of a check, and of all that need it.
+// A pause during a login must neither cost the points of a check, nor fail the run.
 func TestOnePauseSkipsNothing(t *testing.T) {
-	runs := 0
-	c := check("logs-in", func(t *conform.ServerT) {
-		if runs++; runs == 1 {
-			t.Skip("it requires a login, which failed")
+	for phase, want := range map[conform.Phase]conform.Status{conform.Together: conform.Passed, conform.Alone: conform.Remark} {
+		runs := 0
+		c := check("logs-in", func(t *conform.ServerT) {
+			if runs++; runs == 1 {
+				t.Unmet("it requires a login, which failed")
+			}
+		})
+		c.Phase = phase
+		if r := run(t, serve(t, polite(nil)), c).Results[0]; r.Status != want {
+			t.Errorf("%s, want %s: %s", r.Status, want, r.Message)
 		}
-	})
-	c.Phase = conform.Alone
-	if r := run(t, serve(t, polite(nil)), c).Results[0]; r.Status != conform.Remark {
-		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
 

@@ -113,7 +113,16 @@ func TestSharedBufferFails(t *testing.T) {
 // The course does not run users-gone-without-a-line.
 func TestGuestLeavesInTheCourse(t *testing.T) {
 	t.Parallel()
-	m, err := zoo.Find("only-logins-leave")
+	opts := conform.Options{Address: startMistake(t, "only-logins-leave"), Once: true}
+	if r := runAlone(t, "users-gone-after-close", opts); !strings.Contains(r.Message, "still there") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// startMistake starts a server of the zoo.
+func startMistake(t *testing.T, name string) (address string) {
+	t.Helper()
+	m, err := zoo.Find(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,10 +130,8 @@ func TestGuestLeavesInTheCourse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer server.Stop()
-	if r := runAlone(t, "users-gone-after-close", conform.Options{Address: server.Address, Once: true}); !strings.Contains(r.Message, "still there") {
-		t.Errorf("%s: %s", r.Status, r.Message)
-	}
+	t.Cleanup(server.Stop)
+	return server.Address
 }
 
 // namelessConn makes a correct server seem to give empty names.

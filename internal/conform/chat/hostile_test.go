@@ -308,11 +308,26 @@ func TestTooSlowForABlock(t *testing.T) {
 	}
 }
 
+// narrowConn makes a server seem to refuse a long message.
+type narrowConn struct{ net.Conn }
+
+func (c narrowConn) Write(p []byte) (int, error) {
+	if bytes.IndexByte(p, '\n') <= 4096 {
+		return c.Conn.Write(p)
+	}
+	_, err := io.WriteString(c.Conn, "unknown\n")
+	return len(p), err
+}
+
 // A lower limit of lines is allowed (P-8). It must neither cost points nor hide a mistake.
 func TestFloodWithShorterLines(t *testing.T) {
 	t.Parallel()
 	opts := conform.Options{Address: parley(t, block, func(o *server.Options) { o.MaxLine = 4096 })}
 	if r := runAlone(t, "silent-reader-stalls-nobody", opts); r.Status != conform.Passed {
-		t.Errorf("%s: %s", r.Status, r.Message)
+		t.Errorf("a correct server: %s: %s", r.Status, r.Message)
+	}
+	opts = through(startMistake(t, "waits-for-the-slow"), func(c net.Conn) net.Conn { return narrowConn{c} })
+	if r := runAlone(t, "silent-reader-stalls-nobody", opts); !strings.Contains(r.Cause, "does not read") {
+		t.Errorf("a server that stalls: %s: %s", r.Status, r.Message)
 	}
 }
