@@ -85,6 +85,8 @@ func (r *run) repeat(first *Result) Result {
 	switch {
 	case r.isOver():
 		return *first
+	case alone.unmet && first.Check.Phase != Together: // no other check has caused the failure, and it may have harmed the server
+		return *first
 	case alone.Status == Failed && alone.Kind == first.Kind:
 		if r.opts.Server != nil {
 			return alone // the program has printed nothing about other checks

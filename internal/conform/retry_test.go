@@ -194,6 +194,21 @@ func TestOnePauseSkipsNothing(t *testing.T) {
 	}
 }
 
+// A mistake may harm the server so that the repeat cannot even begin. That must not hide the mistake.
+func TestHinderedRepeatKeepsTheFailure(t *testing.T) {
+	runs := 0
+	c := check("deadlocks", func(t *conform.ServerT) {
+		if runs++; runs == 1 {
+			t.Fail(conform.Timeout, "an answer", "a command has kept a lock")
+		}
+		t.Unmet("it requires an answer to help")
+	})
+	c.Phase = conform.Last
+	if r := run(t, serve(t, polite(nil)), c).Results[0]; r.Kind != conform.Timeout {
+		t.Errorf("%s, %s: %s", r.Status, r.Kind, r.Message)
+	}
+}
+
 // A slow server needs the rest of the limit for its verdict.
 func TestNoTimeToRuleOutAPause(t *testing.T) {
 	const limit = 2 * time.Second
