@@ -10,7 +10,11 @@ targets=$(ci/having.sh Fuzz)
 [ -n "$targets" ] || { echo "no fuzz target found" >&2; exit 1; }
 
 # fuzz LIMIT: inputs whose result depends on scheduling cannot be minimised, so one try is enough.
-fuzz() { go test -run '^$' -fuzz "^$target\$" -fuzztime "$1" -fuzzminimizetime 1x "$package" >"$log" 2>&1; }
+# Only parley's code counts its coverage. With -fuzz, go would compile all libraries again, for four minutes.
+fuzz() {
+	go test -v -count=1 -timeout 0 -run '^$' -gcflags=parley/...=-d=libfuzzer "$package" -args -test.fuzz "^$target\$" \
+		-test.fuzztime "$1" -test.fuzzminimizetime 1x -test.fuzzcachedir "$(go env GOCACHE)/fuzz/$package" >"$log" 2>&1
+}
 
 status=0
 while read -r package target; do
