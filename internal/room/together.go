@@ -59,14 +59,14 @@ func (r *Together) ask(m *Member, a session.Ask) (reply session.Reply, ok bool) 
 		return reply, m.away == 1 && r.leave(m) // else it leaves after the cluster's reply
 	}
 	m.away++
-	within := true
+	within, isInbox := true, a.Verb == proto.Inbox // the closure must not capture a, whose block would outlive its sender (P-74)
 	r.pass(m, a, func(got session.Reply) {
 		if m.away--; m.away > 0 && r.leave(m) {
 			m.Departed(r.out.Now())
 		}
 		costly := !within || m.InboxSize() > shortInbox // thousands may have waited for one fence (P-74)
 		switch {
-		case a.Verb == proto.Inbox && costly && m.State() < session.Draining:
+		case isInbox && costly && m.State() < session.Draining:
 			replied := r.abandonable(m, m.replied)
 			m.conn.InTurn(func() { replied(got) })
 		case within:

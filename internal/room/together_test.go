@@ -1,9 +1,11 @@
 package room_test
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"parley/internal/hub"
 	"parley/internal/room"
@@ -393,5 +395,42 @@ func TestQueryStopsWaitingForOtherNodes(t *testing.T) {
 	m.Probe()
 	if m.Timeout(now.Add(time.Second)); !n.gaveUp || begun != 1 {
 		t.Errorf("it has given up: %v; %d queries have begun", n.gaveUp, begun)
+	}
+}
+
+// queueing is a cluster that holds only the reply to a message, as the real one does after Drop.
+type queueing struct {
+	nodes
+	block weak.Pointer[hub.Block]
+	reply any
+}
+
+func (*queueing) Rename(_ *hub.Member, _ string, reply func(error)) { reply(nil) }
+
+func (q *queueing) Publish(_ *hub.Member, b *hub.Block, reply func(int)) {
+	q.block, q.reply = weak.Make(b), reply
+}
+
+func (q *queueing) Whisper(_ *hub.Member, _ string, b *hub.Block, reply func(error)) {
+	q.block, q.reply = weak.Make(b), reply
+}
+
+// The message of a disconnected client counts nowhere, so the reply that it waits for must not hold it.
+//
+// Rules: P-74
+func TestReplyHoldsNoMessage(t *testing.T) {
+	for _, lines := range []string{"msg hi\n", "login amy\nprivmsg bob hi\n"} {
+		var m room.Member
+		q := new(queueing)
+		opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+		m.Join(room.NewTogether(room.Outside{Now: time.Now}, q, nil), conn{}, opts, new(session.Stats))
+		if m.Receive(time.Now(), []byte(lines)); q.reply == nil {
+			t.Fatalf("%q has not reached the cluster: %q", lines, output(&m))
+		}
+		m.Kill(session.OverMemory)
+		if runtime.GC(); q.block.Value() != nil {
+			t.Errorf("%q: the message is still in memory", lines)
+		}
+		runtime.KeepAlive(&m)
 	}
 }
