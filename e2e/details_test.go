@@ -1,14 +1,11 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -158,12 +155,8 @@ func TestTitleOfAHiddenWindow(t *testing.T) {
 	away.run(window + `window.requestAnimationFrame = () => {};
 		document.querySelector("#text").dispatchEvent(new Event("input"));
 		put("away")`)
-	behind.do(chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-		_, err := cdp.Call(ctx, t, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
-			Source: window + `window.requestAnimationFrame = () => {}; window.ResizeObserver = class { observe() {} }; put("away")`,
-		})
-		return err
-	}), chromedp.Navigate("http://"+s.pages+"/"))
+	behind.onLoad(window + `window.requestAnimationFrame = () => {}; window.ResizeObserver = class { observe() {} }; put("away")`)
+	behind.visit(s)
 	behind.waitState("anonymous")
 	s.dial().send("msg are you there?")
 	away.wait(`document.title === "(1) parley"`)

@@ -1,12 +1,9 @@
 package e2e
 
 import (
-	"context"
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 )
 
@@ -67,12 +64,7 @@ func TestVisitWithoutHistory(t *testing.T) {
 	c.lines(0, 5)
 	tb := s.open(360, 640)
 	tb.waitText("line 4")
-	tb.do(chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-		_, err := cdp.Call(ctx, t, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
-			Source: `if (sessionStorage.offline) WebSocket = class extends EventTarget {}`,
-		})
-		return err
-	}))
+	tb.onLoad(`if (sessionStorage.offline) WebSocket = class extends EventTarget {}`)
 	tb.run(`sessionStorage.offline = true`)
 	tb.do(chromedp.Reload())
 	c.lines(5, 85)

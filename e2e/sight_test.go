@@ -132,6 +132,31 @@ func TestUnansweredMessageMovesAlone(t *testing.T) {
 	}
 }
 
+// TestOlderMissedComeLate goes to the end while the page still loads the first missed messages.
+func TestOlderMissedComeLate(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	c := s.dial()
+	c.lines(0, 1)
+	tb := s.open(1280, 800)
+	tb.waitText("line 0")
+	tb.onLoad(`const { send } = WebSocket.prototype;
+		WebSocket.prototype.send = function (line) {
+			if (line.startsWith("history before") && !window.release) window.release = () => send.call(this, line);
+			else send.call(this, line);
+		};`)
+	tb.do(chromedp.Navigate("about:blank"))
+	c.lines(1, 300)
+	tb.visit(s)
+	tb.wait(`window.release !== undefined && !document.querySelector("#latest").hidden`)
+	tb.click("#latest")
+	tb.wait(following)
+	tb.run(`release()`)
+	tb.waitText("line 150")
+	if tb.do(twoFrames); !get[bool](tb, following) {
+		t.Error("older messages have pulled the log back")
+	}
+}
+
 // TestTurnWithinALongMessage turns a phone, which makes the message that fills the log half as high.
 func TestTurnWithinALongMessage(t *testing.T) {
 	s := serve(t, "--spam-rate", "0")

@@ -232,8 +232,9 @@ export class LogView {
    * @param {Conversation} c
    */
   #firstMissed({ firstNew, unread, messages }) {
-    // After a truncation, the first new message is one that has long been in the log.
-    if (firstNew && firstNew !== this.#firstNew && !this.#drawn.has(firstNew)) return firstNew;
+    // After a truncation, the first new message is one that has long been in the log. Older history only moves the mark.
+    const isLater = firstNew && firstNew !== this.#firstNew && firstNew.at >= (this.#firstNew?.at ?? 0);
+    if (isLater && !this.#drawn.has(firstNew)) return firstNew;
     if (this.#inSight || unread === 0 || this.#drawn.size === 0) return undefined;
     // A window without the focus has shown the first unread messages, and was then hidden.
     return messages[messages.findLastIndex((m) => this.#drawn.has(m)) + 1];
