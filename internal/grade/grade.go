@@ -125,6 +125,9 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err := class.finish(opts.Partial); err != nil {
 		return nil, err
 	}
+	if err := opts.forgetMissing(class); err != nil { // after finish, so that a forgotten command deletes nothing
+		return nil, err
+	}
 	return class, class.writePages(opts.Results, len(opts.Only) == 0)
 }
 
@@ -303,7 +306,7 @@ func (o *Options) grade(ctx context.Context, t *task) error {
 func (o *Options) once(ctx context.Context, job *Job) (outcome Outcome, err error) {
 	key, err := fingerprint(job, o.Version, o.build, o.Course.HideCommands)
 	if err != nil {
-		return outcome, err
+		return outcome, errors.Join(err, o.forget(job.Work))
 	}
 	file := filepath.Join(job.Work, recordFile)
 	var done record
@@ -338,10 +341,7 @@ func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Out
 	if ctx.Err() != nil { // the wait may have been long, and the old result is still valid
 		return Outcome{}, ctx.Err()
 	}
-	for _, folder := range []string{o.Results, filepath.Dir(job.Work)} { // their pages show the old grade
-		_ = os.Remove(filepath.Join(folder, index)) // it need not exist
-	}
-	if err := prepare(job.Work); err != nil {
+	if err := cmp.Or(os.MkdirAll(job.Work, 0o755), o.forget(job.Work)); err != nil {
 		return Outcome{}, err
 	}
 	if job.Sandbox { // the results may be on a network drive, and lose their mounts when that reconnects
@@ -357,12 +357,27 @@ func (o *Options) attempt(ctx context.Context, job *Job, share sync.Locker) (Out
 	return o.judge(ctx, job)
 }
 
-// prepare creates the folder of a job, and removes the files of an earlier run. Other files stay:
-// the teacher may have added some.
-func prepare(work string) error {
-	err := os.MkdirAll(work, 0o755)
+// forget removes the files of an earlier run from the folder of a job, and the pages that show its
+// grade. Other files stay: the teacher may have added some.
+func (o *Options) forget(work string) (err error) {
+	for _, folder := range []string{o.Results, filepath.Dir(work)} {
+		_ = os.Remove(filepath.Join(folder, index)) // it need not exist
+	}
 	for _, name := range []string{recordFile, reportFile, pageFile, diskFolder} {
 		err = cmp.Or(err, os.RemoveAll(filepath.Join(work, name)))
+	}
+	return err
+}
+
+// forgetMissing removes the reports of programs that an earlier submission had, and the present one lacks.
+func (o *Options) forgetMissing(class *Class) (err error) {
+	for _, student := range class.Students {
+		for p, g := range student.Grades {
+			work := filepath.Join(o.Results, student.Name, string(class.Parts[p].Name))
+			if _, absent := os.Lstat(filepath.Join(work, reportFile)); g.Missing && absent == nil {
+				err = cmp.Or(err, o.forget(work))
+			}
+		}
 	}
 	return err
 }

@@ -362,6 +362,31 @@ func TestNoOldPage(t *testing.T) {
 	}
 }
 
+// A teacher gives the folder to the student. So it must not keep the reports of an earlier
+// submission, even if the new one cannot be graded.
+func TestNoOldReport(t *testing.T) {
+	for name, change := range map[string][]string{
+		"too large":      {"video", strings.Repeat("x", 2<<20)},
+		"broken project": {"project.toml", "["},
+	} {
+		opts, _ := options(t)
+		opts.Course.Limits.Disk = 1 << 20
+		submit(t, opts.Folder+"/bob", "project.toml", runs, "report.json", report(conform.Passed, ""))
+		for i, files := range [][]string{{"project.toml", runs, "report.json", report(conform.Passed, "")}, change} {
+			submit(t, opts.Folder+"/alice", files...)
+			if _, err := grade.Run(t.Context(), opts); err != nil {
+				t.Fatal(err)
+			}
+			for _, file := range []string{"index.html", "alice/client/report.json"} {
+				if _, err := os.Stat(filepath.Join(opts.Results, file)); (err == nil) != (i == 0) {
+					t.Errorf("%s, run %d: %s: %v", name, i+1, file, err)
+				}
+			}
+			opts.Only = []string{"alice", "bob"}
+		}
+	}
+}
+
 func TestCSVHasOnlyText(t *testing.T) {
 	for name, want := range map[string]string{
 		"a\x1b[2J\n\u202e": `a\x1b[2J\n\u202e`,
