@@ -58,8 +58,8 @@ func (t *ClientT) IsProbe(p *Peer) bool {
 	within := t.Timeout() / 3 // some clients send nothing first
 	for began := t.Clock(); isEmpty() && t.Clock()-began < within; t.Pause(beat) {
 		if p.IsEnded() && isEmpty() {
-			if t.HasConnected() {
-				return true
+			if t.rig.HasEnded() || t.HasConnected() {
+				return t.HasConnected()
 			}
 			within = t.ConnectTime()
 		}
@@ -82,9 +82,10 @@ func (t *ClientT) isStarting() bool { return !t.connected && t.hasUnread() }
 
 // ConnectTime returns how long the program may take to connect for its user. That is longer until it
 // has returned to the last line of its first menu: it may show "Connecting...", and pause for effect.
+// A program without a menu always has the longer time.
 func (t *ClientT) ConnectTime() time.Duration {
 	lines := strings.TrimRight(t.firstMenu, "\n")
-	if strings.HasSuffix(t.Screen()[t.typedAt:], t.firstMenu[strings.LastIndexByte(lines, '\n')+1:]) {
+	if lines != "" && strings.HasSuffix(t.Screen()[t.typedAt:], t.firstMenu[strings.LastIndexByte(lines, '\n')+1:]) {
 		return t.opts.Timeout
 	}
 	return 3 * t.opts.Timeout

@@ -32,8 +32,9 @@ server.serve_forever()
 `
 	carelessClient = `
 import socket, sys, time
-if sys.argv[1] == "probe":
+if "probe" in sys.argv[1]:
     socket.create_connection(sys.argv[2:]).close()
+    time.sleep(4 * ("pause" in sys.argv[1]))
 slip, conn = sys.argv[1], socket.create_connection(sys.argv[2:])
 for request in b"100+23\n", b"bla+bla\n":
     conn.sendall(request)
@@ -83,6 +84,7 @@ func TestSlipsOfClients(t *testing.T) {
 		{"sleep and recv", "sumclient-pieces", conform.Failed},
 		{"none", "sumclient-closes", conform.Passed},
 		{"probe", "sumclient-closes", conform.Passed},
+		{"probe and pause", "sumclient-asks", conform.Passed},
 		{"crash", "sumclient-closes", conform.Remark},
 		{"reconnect", "sumclient-closes", conform.Remark},
 	} {
