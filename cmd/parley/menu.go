@@ -60,6 +60,7 @@ func runMenu(ctx context.Context, w world, opts menu.Options) error {
 	keyboard := asTerminal(w.in)
 	if keyboard == nil || asTerminal(w.terminal(w.out)) == nil {
 		opts.Discard = discardTyped(w.in)
+		opts.Busy = func() bool { return keyboard != nil && terminal.HasInput(keyboard) }
 		return orAbandon(ctx, func() error { return menu.Run(ctx, w.in, w.out, opts) })
 	}
 	ctx, interrupt := context.WithCancel(ctx)

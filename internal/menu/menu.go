@@ -51,7 +51,7 @@ type Options struct {
 	// paste whose second line is not complete yet.
 	Keys func() (all, ended int64)
 
-	// Busy, if not nil, reports whether an editor still works on keys that have arrived.
+	// Busy, if not nil, reports whether keys have arrived that a terminal or an editor still holds.
 	Busy func() bool
 
 	// Dial connects to the server. Default [client.Dial].

@@ -84,7 +84,7 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), bu
 			k.coming = nil
 			lines++
 			before, _ = keys()
-		case <-time.After(gap):
+		case <-afterRunning(gap):
 			all, _ := keys()
 			pastes := all-before > int64(gap/burstGap)    // a line is arriving in pieces
 			if !pastes && !busy() && len(k.coming) == 0 { // on a busy machine, both cases can be ready
@@ -95,6 +95,14 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), bu
 			return lines
 		}
 	}
+}
+
+// afterRunning waits for d in two halves. If the whole program was paused, the second half lets the
+// reader deliver the lines that have arrived.
+func afterRunning(d time.Duration) <-chan struct{} {
+	over := make(chan struct{})
+	time.AfterFunc(d/2, func() { time.AfterFunc(d/2, func() { close(over) }) })
+	return over
 }
 
 // read returns the next line without its line feed, which the last line can omit. It discards a

@@ -24,19 +24,19 @@ const (
 // DiscardBurst discards lines while they arrive faster than a person types, and counts them. It waits
 // first for the first line, and [PasteStall] for each further one.
 func DiscardBurst[Line any](lines <-chan Line, first time.Duration) (count int) {
-	for gap := first; ; gap = PasteStall {
+	// A wait has two halves. If the whole program was paused, the second lets the reader deliver its line.
+	for gap, halves := first, 0; halves < 2 || len(lines) > 0; { // on a busy machine, both cases can be ready
 		select {
 		case _, ok := <-lines:
 			if !ok {
 				return count
 			}
-			count++
-		case <-time.After(gap):
-			if len(lines) == 0 { // on a busy machine, both can be ready
-				return count
-			}
+			count, gap, halves = count+1, PasteStall, 0
+		case <-time.After(gap / 2):
+			halves++
 		}
 	}
+	return count
 }
 
 // LongestLine is the length at which Linux silently cuts a line, unless the program edits it.
