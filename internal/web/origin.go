@@ -95,6 +95,12 @@ func (o Origin) is(u *url.URL) bool {
 		(o.port == port || o.port == usual && port == "" || o.port == "" && port == usual)
 }
 
+// secures reports whether o has HTTPS for the host of u, at its port if u names one. A proxy may remove
+// the port from Host, so a page without one could otherwise match a request to any port.
+func (o Origin) secures(u *url.URL) bool {
+	return o.is(&url.URL{Scheme: "https", Host: u.Host}) || o.scheme == "https" && u.Port() == "" && o.HasName(u.Host)
+}
+
 // HasName reports whether o is the host of a request with this Host, on any port.
 func (o Origin) HasName(requested string) bool {
 	host, _ := splitHost(requested)
@@ -175,7 +181,7 @@ func (h *handler) ownOrigin(w http.ResponseWriter, r *http.Request) bool {
 	// A browser sends a scheme and a host, and nothing else that a URL may have.
 	if u, err := url.Parse(given); err == nil && u.Host != "" && given == u.Scheme+"://"+u.Host {
 		// Anybody on the way can forge the page at http:// of a secure host.
-		secure := r.TLS != nil || h.isConfigured(&url.URL{Scheme: "https", Host: u.Host})
+		secure := r.TLS != nil || slices.ContainsFunc(h.Origins, func(o Origin) bool { return o.secures(u) })
 		if h.isConfigured(u) || strings.EqualFold(u.Host, r.Host) && (u.Scheme == "https" || !secure) {
 			return true
 		}

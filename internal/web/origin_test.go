@@ -218,9 +218,10 @@ func TestMappedAddressAsOrigin(t *testing.T) {
 //
 // Rules: P-91
 func TestConfiguredSchemeHoldsForTheOwnHost(t *testing.T) {
-	url := serve(t, "https://safe.example", "https://both.example", "http://both.example")
+	url := serve(t, "https://safe.example", "https://both.example", "http://both.example", "https://port.example:8443")
 	for origin, refused := range map[string]bool{
 		"http://safe.example": true, "https://safe.example": false, "http://safe.example:8080": false, "http://both.example": false,
+		"http://port.example": true, "http://port.example:8443": true, "http://port.example:8080": false, // a proxy may drop the port of Host
 	} {
 		_, host, _ := strings.Cut(origin, "://")
 		if a := ask(t, http.MethodGet, url+"/ws", host, origin); (a.status == http.StatusForbidden) != refused {
