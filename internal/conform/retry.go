@@ -24,10 +24,28 @@ type retry struct {
 func (r *run) retry() {
 	again := &retry{run: r, seen: make(map[string]bool)}
 	r.repeats = retryTime
+	// A repeat that passes may free a hundred checks. One after the other, they would take minutes.
+	canRun := func(c *Check) bool { return r.hindrance(c).Message == "" }
+	for held := again.settleBegun(r.checks); slices.ContainsFunc(held, canRun); held = again.settleBegun(held) {
+		r.together(held)
+	}
 	for _, c := range r.checks {
 		again.settle(c)
 	}
 	r.repeats = retryTime
+}
+
+// settleBegun settles those of checks that have begun. It returns those that a needed check has held back.
+func (r *retry) settleBegun(checks []*Check) (held []*Check) {
+	for _, c := range checks {
+		switch first := r.resultOf(c.ID); {
+		case first.Token != "":
+			r.settle(c)
+		case c.Phase == Together && r.isDoubtful(&first):
+			held = append(held, c)
+		}
+	}
+	return held
 }
 
 // isDoubtful reports whether other checks may have caused a result. They cannot if a

@@ -194,6 +194,35 @@ func TestOnePauseSkipsNothing(t *testing.T) {
 	}
 }
 
+// One pause during a basic check holds back nearly all others. One after the other, their waits would take minutes.
+func TestHeldChecksRunTogether(t *testing.T) {
+	runs := 0
+	basic := check("basic", func(t *conform.ServerT) {
+		if runs++; runs == 1 {
+			t.Fail(conform.Timeout, "an answer", "none came")
+		}
+	})
+	var running atomic.Int32
+	meets := func(id string) *conform.Check {
+		c := check(id, func(t *conform.ServerT) {
+			running.Add(1)
+			for range t.Attempts("the other check", 5*time.Second) {
+				if running.Load() == 2 {
+					return
+				}
+			}
+			t.Skip("it has run alone")
+		})
+		c.Needs = []string{basic.ID}
+		return c
+	}
+	for _, r := range run(t, serve(t, polite(nil)), basic, meets("one"), meets("other")).Results[1:] {
+		if r.Status != conform.Passed {
+			t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+		}
+	}
+}
+
 // A mistake may harm the server so that the repeat cannot even begin. That must not hide the mistake.
 func TestHinderedRepeatKeepsTheFailure(t *testing.T) {
 	runs := 0

@@ -36,8 +36,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 	r.fence.Store(fenceOf(target, opts.Step))
 	defer r.reportWaits()()
 	began := time.Now()
-	r.together()
-	r.alone.Store(true)
+	r.together(checks)
 	r.retry()
 	for _, phase := range []Phase{Alone, Last} {
 		for _, c := range checks {
@@ -106,9 +105,11 @@ type run struct {
 	broken  string // why the run ended early
 }
 
-// together runs the checks that may run in parallel.
-func (r *run) together() {
-	for _, c := range r.checks {
+// together runs those of checks that may run in parallel.
+func (r *run) together(checks []*Check) {
+	r.alone.Store(false)
+	defer r.alone.Store(true)
+	for _, c := range checks {
 		if c.Phase == Together {
 			r.ended[c.ID] = make(chan struct{})
 		}
@@ -121,7 +122,7 @@ func (r *run) together() {
 	}
 	slots := make(chan struct{}, r.workers())
 	var all sync.WaitGroup
-	for _, c := range r.checks {
+	for _, c := range checks {
 		if c.Phase != Together {
 			continue
 		}
