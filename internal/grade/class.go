@@ -322,8 +322,8 @@ func (r checkResult) String() string {
 	return text
 }
 
-// finish adds up points. It fails if nobody in a whole class has handed in anything.
-func (c *Class) finish(partial bool) error {
+// finish adds up points. It fails if nobody has handed in anything, unless mayBeEmpty is set.
+func (c *Class) finish(mayBeEmpty bool) error {
 	why := "no submission says how to start its programs: each needs a project.toml, or name commands for all of them"
 	handedIn := false
 	for _, s := range c.Students {
@@ -331,7 +331,7 @@ func (c *Class) finish(partial bool) error {
 			handedIn, why = handedIn || !g.Missing, cmp.Or(g.Problem, why)
 		}
 	}
-	if !handedIn && !partial {
+	if !handedIn && !mayBeEmpty {
 		return errors.New(why)
 	}
 	for _, part := range c.Parts {

@@ -76,7 +76,8 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts, all := opts.parts(names), slices.Clone(names)
+	all := slices.Clone(names)
+	parts, hasCommands := opts.parts(names)
 	if len(opts.Only) > 0 {
 		names, ignored = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(opts.Only, name) }), nil
 	}
@@ -122,10 +123,10 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	if err := jobs.Wait(); err != nil {
 		return nil, err
 	}
-	if err := class.finish(opts.Partial); err != nil {
+	if err := class.finish(opts.Partial || hasCommands); err != nil {
 		return nil, err
 	}
-	if err := opts.forgetMissing(class); err != nil { // after finish, so that a forgotten command deletes nothing
+	if err := opts.forgetMissing(class); err != nil { // after finish, so that a run without any command deletes nothing
 		return nil, err
 	}
 	return class, class.writePages(opts.Results, len(opts.Only) == 0)
@@ -208,7 +209,7 @@ func below(path, folder string) (rest string, ok bool) {
 
 // parts returns the parts that count, which are the same for all students. Unless the course names
 // them, they are those for which the teacher or somebody in the class has a command, or else all.
-func (o *Options) parts(class []string) []conform.Target {
+func (o *Options) parts(class []string) (parts []conform.Target, hasCommands bool) {
 	projects := []*course.Project{&o.Commands}
 	if !o.Partial {
 		for _, name := range class {
@@ -220,9 +221,9 @@ func (o *Options) parts(class []string) []conform.Target {
 		return !slices.ContainsFunc(projects, func(p *course.Project) bool { return p.Of(part).Run != "" })
 	})
 	if o.Course.ChoseParts || len(used) == 0 {
-		return o.Course.Parts
+		return o.Course.Parts, len(used) > 0
 	}
-	return used
+	return used, true
 }
 
 // record is what is stored about a graded part.

@@ -382,7 +382,7 @@ func TestNoOldReport(t *testing.T) {
 					t.Errorf("%s, run %d: %s: %v", name, i+1, file, err)
 				}
 			}
-			opts.Only = []string{"alice", "bob"}
+			opts.Only = []string{"alice"}
 		}
 	}
 }
