@@ -97,11 +97,11 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), bu
 	}
 }
 
-// afterRunning waits for d in two halves. If the whole program was paused, the second half lets the
-// reader deliver the lines that have arrived.
+// afterRunning is terminal.After, which the menu must not import. The last tenth of d has a separate
+// timer. After a pause of the whole program, that lets the reader deliver its lines.
 func afterRunning(d time.Duration) <-chan struct{} {
 	over := make(chan struct{})
-	time.AfterFunc(d/2, func() { time.AfterFunc(d/2, func() { close(over) }) })
+	time.AfterFunc(d-d/10, func() { time.AfterFunc(d/10, func() { close(over) }) })
 	return over
 }
 

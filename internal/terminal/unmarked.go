@@ -24,19 +24,27 @@ const (
 // DiscardBurst discards lines while they arrive faster than a person types, and counts them. It waits
 // first for the first line, and [PasteStall] for each further one.
 func DiscardBurst[Line any](lines <-chan Line, first time.Duration) (count int) {
-	// A wait has two halves. If the whole program was paused, the second lets the reader deliver its line.
-	for gap, halves := first, 0; halves < 2 || len(lines) > 0; { // on a busy machine, both cases can be ready
+	for gap := first; ; gap = PasteStall {
 		select {
 		case _, ok := <-lines:
 			if !ok {
 				return count
 			}
-			count, gap, halves = count+1, PasteStall, 0
-		case <-time.After(gap / 2):
-			halves++
+			count++
+		case <-After(gap):
+			if len(lines) == 0 { // on a busy machine, both can be ready
+				return count
+			}
 		}
 	}
-	return count
+}
+
+// After returns a channel that is closed after d. The last tenth of d has a separate timer. If the
+// whole program was paused, that lets a reader deliver the keys that have arrived meanwhile.
+func After(d time.Duration) <-chan struct{} {
+	over := make(chan struct{})
+	time.AfterFunc(d-d/10, func() { time.AfterFunc(d/10, func() { close(over) }) })
+	return over
 }
 
 // LongestLine is the length at which Linux silently cuts a line, unless the program edits it.
@@ -161,7 +169,7 @@ func (l *lookahead) arrives(within time.Duration) bool {
 	var e entry
 	select {
 	case e = <-l.next():
-	case <-time.After(within):
+	case <-After(within):
 		if len(l.coming) == 0 { // on a busy machine, both can be ready
 			return false
 		}

@@ -82,10 +82,11 @@ func (u *unmarked) press(key tea.KeyPressMsg, now time.Time) tea.Cmd {
 	switch pasting := now.Before(u.until); {
 	case name == "enter" && !pasting:
 		u.held = now
-		return tea.Tick(terminal.PasteGap/2, func(time.Time) tea.Msg {
-			<-time.After(terminal.PasteGap / 2) // if the program was not running, the next key gets here first
+		due := terminal.After(terminal.PasteGap)
+		return func() tea.Msg {
+			<-due
 			return enterDue(now)
-		})
+		}
 	case name == "enter":
 		key = lineBreak
 	case name == "tab" && (pasting || fast && now.Sub(u.ended) < terminal.PasteStall):
