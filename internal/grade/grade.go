@@ -104,29 +104,13 @@ func Run(ctx context.Context, opts Options) (*Class, error) {
 	tasks := opts.tasks(class)
 	opts.Jobs, opts.machine = min(opts.Jobs, len(tasks)), new(sync.RWMutex)
 	opts.tracker = &tracker{report: opts.Progress, state: Progress{Programs: len(tasks)}}
-	jobs, ctx := errgroup.WithContext(ctx)
-	jobs.SetLimit(opts.Jobs)
-	for _, task := range tasks {
-		jobs.Go(func() error {
-			if ctx.Err() != nil { // grading would first delete the old result
-				return ctx.Err()
-			}
-			program := task.student + ", " + string(task.part.Name)
-			opts.tracker.begin(program)
-			if err := opts.grade(ctx, &task); err != nil {
-				return err
-			}
-			opts.tracker.end(program, task.result)
-			return nil
-		})
-	}
-	if err := jobs.Wait(); err != nil {
+	if err := opts.gradeAll(ctx, tasks); err != nil {
 		return nil, err
 	}
 	if err := class.finish(opts.Partial || hasCommands); err != nil {
 		return nil, err
 	}
-	if err := opts.forgetMissing(class); err != nil { // after finish, so that a run without any command deletes nothing
+	if err := opts.forgetMissing(ctx, class); err != nil { // after finish, so that a run without any command deletes nothing
 		return nil, err
 	}
 	return class, class.writePages(opts.Results, len(opts.Only) == 0)
@@ -269,6 +253,27 @@ func (o *Options) tasks(class *Class) (all []task) {
 
 var errClaimed = errors.New("another run of parley grade uses it; try again when that has ended")
 
+// gradeAll grades the programs, Jobs at a time. The first error ends all of them.
+func (o *Options) gradeAll(ctx context.Context, tasks []task) error {
+	jobs, ctx := errgroup.WithContext(ctx)
+	jobs.SetLimit(o.Jobs)
+	for _, task := range tasks {
+		jobs.Go(func() error {
+			if ctx.Err() != nil { // grading would first delete the old result
+				return ctx.Err()
+			}
+			program := task.student + ", " + string(task.part.Name)
+			o.tracker.begin(program)
+			if err := o.grade(ctx, &task); err != nil {
+				return err
+			}
+			o.tracker.end(program, task.result)
+			return nil
+		})
+	}
+	return jobs.Wait()
+}
+
 // grade grades a program, unless that has been done before.
 func (o *Options) grade(ctx context.Context, t *task) error {
 	part, g := t.part, t.result
@@ -371,16 +376,24 @@ func (o *Options) forget(work string) (err error) {
 }
 
 // forgetMissing removes the reports of programs that an earlier submission had, and the present one lacks.
-func (o *Options) forgetMissing(class *Class) (err error) {
+func (o *Options) forgetMissing(ctx context.Context, class *Class) error {
 	for _, student := range class.Students {
 		for p, g := range student.Grades {
 			work := filepath.Join(o.Results, student.Name, string(class.Parts[p].Name))
-			if _, absent := os.Lstat(filepath.Join(work, reportFile)); g.Missing && absent == nil {
-				err = cmp.Or(err, o.forget(work))
+			if _, absent := os.Lstat(filepath.Join(work, reportFile)); !g.Missing || absent != nil {
+				continue
+			}
+			release, err := o.claimWork(ctx, work) // another run may have a command for it
+			if err == nil {
+				err = o.forget(work)
+				release()
+			}
+			if err != nil {
+				return cmp.Or(ctx.Err(), err)
 			}
 		}
 	}
-	return err
+	return nil
 }
 
 // judge starts a judge for a job and returns its outcome. An error means that the judge

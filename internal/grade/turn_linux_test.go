@@ -48,3 +48,32 @@ func TestRunsShareTheirResults(t *testing.T) {
 		t.Errorf("the program was judged %d times", *judges)
 	}
 }
+
+// A run that has no command for a program must not delete the report that another run is about to read.
+func TestMissingProgramWaitsForItsFolder(t *testing.T) {
+	opts, _ := options(t)
+	for _, name := range []string{"/alice", "/bob"} {
+		submit(t, opts.Folder+name, "project.toml", runs, "report.json", report(conform.Passed, ""))
+	}
+	if _, err := grade.Run(t.Context(), opts); err != nil {
+		t.Fatal(err)
+	}
+	work := opts.Results + "/alice/client"
+	other, _ := os.Open(work)
+	defer other.Close()
+	if err := syscall.Flock(int(other.Fd()), syscall.LOCK_EX); err != nil {
+		t.Fatal(err)
+	}
+	hasReport := func() bool { _, err := os.Stat(work + "/report.json"); return err == nil }
+	kept := false
+	opts.Progress = func(p grade.Progress) {
+		if strings.Contains(p.News, "waiting for "+work) {
+			kept = hasReport()
+			other.Close()
+		}
+	}
+	submit(t, opts.Folder+"/alice", "project.toml", "")
+	if _, err := grade.Run(t.Context(), opts); err != nil || !kept || hasReport() {
+		t.Errorf("%v; the report exists during the other run: %v, and after it: %v", err, kept, hasReport())
+	}
+}
