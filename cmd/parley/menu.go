@@ -57,6 +57,7 @@ number. The default server is the one on this machine.`,
 // runMenu runs the menu behind a line editor, if the terminal can have one.
 func runMenu(ctx context.Context, w world, opts menu.Options) error {
 	warnOfSSH(w)
+	opts.After = terminal.After
 	keyboard := asTerminal(w.in)
 	if keyboard == nil || asTerminal(w.terminal(w.out)) == nil {
 		opts.Discard = discardTyped(w.in)

@@ -54,6 +54,9 @@ type Options struct {
 	// Busy, if not nil, reports whether keys have arrived that a terminal or an editor still holds.
 	Busy func() bool
 
+	// After times the pause that ends a paste. Default [time.After].
+	After func(time.Duration) <-chan time.Time
+
 	// Dial connects to the server. Default [client.Dial].
 	Dial func(context.Context, string, *client.Options) (*client.Client, error)
 }
@@ -66,6 +69,9 @@ func (o Options) orDefaults() Options {
 	}
 	if o.Busy == nil {
 		o.Busy = func() bool { return false }
+	}
+	if o.After == nil {
+		o.After = time.After
 	}
 	if o.Dial == nil {
 		o.Dial = client.Dial
@@ -227,7 +233,7 @@ func (m *menu) passOver(ctx context.Context) (lines int) {
 	if m.opts.Discard == nil {
 		return 0
 	}
-	lines = m.keys.burst(ctx, m.opts.Keys, m.opts.Busy)
+	lines = m.keys.burst(ctx, &m.opts)
 	m.opts.Discard()
 	return lines
 }

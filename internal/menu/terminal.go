@@ -70,10 +70,9 @@ const (
 	burstStall = 500 * time.Millisecond
 )
 
-// burst discards lines while they arrive faster than a person types. It returns their
-// number. keys and busy are those of [Options].
-func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), busy func() bool) (lines int) {
-	_, before := keys()
+// burst discards lines while they arrive faster than a person types. It returns their number.
+func (k *keyboard) burst(ctx context.Context, opts *Options) (lines int) {
+	_, before := opts.Keys()
 	for gap := burstGap; ; gap = burstStall {
 		select {
 		case e := <-k.next():
@@ -83,11 +82,11 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), bu
 			}
 			k.coming = nil
 			lines++
-			before, _ = keys()
-		case <-afterRunning(gap):
-			all, _ := keys()
-			pastes := all-before > int64(gap/burstGap)    // a line is arriving in pieces
-			if !pastes && !busy() && len(k.coming) == 0 { // on a busy machine, both cases can be ready
+			before, _ = opts.Keys()
+		case <-opts.After(gap):
+			all, _ := opts.Keys()
+			pastes := all-before > int64(gap/burstGap)         // a line is arriving in pieces
+			if !pastes && !opts.Busy() && len(k.coming) == 0 { // on a busy machine, both cases can be ready
 				return lines
 			}
 			before = all
@@ -95,14 +94,6 @@ func (k *keyboard) burst(ctx context.Context, keys func() (all, ended int64), bu
 			return lines
 		}
 	}
-}
-
-// afterRunning is terminal.After, which the menu must not import. The last tenth of d has a separate
-// timer. After a pause of the whole program, that lets the reader deliver its lines.
-func afterRunning(d time.Duration) <-chan struct{} {
-	over := make(chan struct{})
-	time.AfterFunc(d-d/10, func() { time.AfterFunc(d/10, func() { close(over) }) })
-	return over
 }
 
 // read returns the next line without its line feed, which the last line can omit. It discards a

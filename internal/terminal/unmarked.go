@@ -39,11 +39,11 @@ func DiscardBurst[Line any](lines <-chan Line, first time.Duration) (count int) 
 	}
 }
 
-// After returns a channel that is closed after d. The last tenth of d has a separate timer. If the
-// whole program was paused, that lets a reader deliver the keys that have arrived meanwhile.
-func After(d time.Duration) <-chan struct{} {
-	over := make(chan struct{})
-	time.AfterFunc(d-d/10, func() { time.AfterFunc(d/10, func() { close(over) }) })
+// After is [time.After] with a separate timer for the last tenth of d. If the whole program was
+// paused before that, a reader then has time to deliver the keys that have arrived meanwhile.
+func After(d time.Duration) <-chan time.Time {
+	over := make(chan time.Time, 1)
+	time.AfterFunc(d-d/10, func() { over <- <-time.After(d / 10) })
 	return over
 }
 
