@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -39,7 +40,8 @@ type link struct {
 	// that have left must not wait behind those of new ones (P-11).
 	claims, releases chan struct{}
 
-	running sync.WaitGroup // all goroutines of the link
+	running   sync.WaitGroup // all goroutines of the link
+	regaining atomic.Int64   // how many of them claim a name again; see [link.lost]
 
 	// Owned by the loop.
 	presence              *presence

@@ -297,7 +297,21 @@ func (l *link) lost(had *holding) {
 	if c := l.room.conns[had.Conn]; c != nil && c.name == had.name && c.sequence == had.sequence {
 		c.sequence = 0
 		again := l.claimAgain(c)
-		l.running.Go(func() { _ = again() }) // fails when the link ends
+		l.regaining.Add(1)
+		l.running.Go(func() {
+			defer l.regaining.Add(-1)
+			_ = again() // fails when the link ends
+		})
+	}
+}
+
+// settleUsers is [link.settleNames] for the list of users, which must have our own members (P-55).
+// So it goes on while they claim lost names again.
+func (l *link) settleUsers() error {
+	for {
+		if err := l.settleNames(); err != nil || l.regaining.Load() == 0 {
+			return err
+		}
 	}
 }
 

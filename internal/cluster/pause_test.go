@@ -1,7 +1,9 @@
 package cluster_test
 
 import (
+	"context"
 	"errors"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -32,4 +34,41 @@ func TestNodeThatHasStoodStill(t *testing.T) {
 	slept.Store(true)
 	ghost.leave()
 	eventually(t, "the ghost is gone", func() bool { return usersOf(two) == "users amy\n" })
+}
+
+// The others delete the names of a node that has stood still. While it claims them again, its list
+// of users must not lack the one who asks.
+//
+// Rules: P-12, P-55
+func TestUsersWaitsForLostNames(t *testing.T) {
+	nats, slow := startNATS(t, t.TempDir(), 0), &slowClaims{}
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Node: "one", Replicas: 1, Grace: time.Minute}
+	opts.Dial = func(ctx context.Context, firstID int64) (_ cluster.NATS, err error) {
+		slow.NATS, err = cluster.Dial(ctx, &opts, firstID)
+		return slow, err
+	}
+	one := open(t, nats, opts)
+	if err := join(t, one).login("amy"); err != nil {
+		t.Fatal(err)
+	}
+	slow.fences.Store(2)
+	one.Write(cluster.Entry{Key: "amy", Deleted: true})
+	if got := usersOf(one); got != "users amy\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// slowClaims refuses claims until a number of fences have passed.
+type slowClaims struct {
+	cluster.NATS
+	fences atomic.Int64
+}
+
+func (c *slowClaims) Append(ctx context.Context, to cluster.Log, e cluster.Entry) (uint64, error) {
+	if strings.HasPrefix(e.Key, "fence.") {
+		c.fences.Add(-1)
+	} else if e.Guarded && c.fences.Load() > 0 {
+		return 0, errors.New("not yet")
+	}
+	return c.NATS.Append(ctx, to, e)
 }

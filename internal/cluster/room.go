@@ -129,7 +129,7 @@ func (r *Room) Users() []byte {
 // While the node is partitioned, it replies at once. After giveUp, it does not reply.
 func (r *Room) SettleNames(reply func()) (giveUp func()) {
 	if l := r.live(); l != nil {
-		return l.behind(&l.forNames, l.settleNames, reply)
+		return l.behind(&l.forNames, l.settleUsers, reply)
 	}
 	reply()
 	return func() {}

@@ -51,7 +51,7 @@ var mutants = []struct{ name, file, old, with string }{
 	{"who leaves while its node joins stays in users", "cluster/names.go", "l.gained(has) // its", "// its"},
 	{"nobody is told that a name is lost", "cluster/names.go", "c.to.NameLost()", ""},
 	{"an old name is free later than the answer", "cluster/names.go", "l.after(func() { l.release(old.name, old.sequence) }, func() { reply(nil) })", "reply(nil)\n\t\tl.running.Go(func() { l.release(old.name, old.sequence) })"},
-	{"users does not wait for other nodes", "cluster/room.go", "&l.forNames, l.settleNames,", "&l.forNames, func() error { return nil },"},
+	{"users does not wait for other nodes", "cluster/room.go", "&l.forNames, l.settleUsers,", "&l.forNames, func() error { return nil },"},
 	{"an inbox does not wait for other nodes", "cluster/link.go", "l.await(&l.room.delivered, newest.Sequence)", "l.await(&l.room.delivered, min(newest.Sequence, 1))"},
 	{"a private message overtakes public ones", "cluster/private.go", "!l.reached(&r.delivered, got.Delivered, catchUpTime) ||", ""},
 	{"what a partitioned node has said is said again", "cluster/messages.go", "!strings.HasPrefix(e.ID, r.ownPrefix())", "strings.HasPrefix(e.ID, \"\")"},
