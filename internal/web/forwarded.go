@@ -42,6 +42,14 @@ func ClientOf(h http.Header, trusted func(netip.Addr) bool) (Hop, error) {
 	return client, nil
 }
 
+// usesTLS reports whether a request has come over TLS, or a proxy says so. That may be a lie, so it must
+// never permit anything. Anybody can send these headers, so it does not parse all their hops.
+func usesTLS(r *http.Request) bool {
+	_, standard, _ := strings.Cut(strings.ToLower(r.Header.Get("Forwarded")), "proto=")
+	first := func(list string) string { return list[:strings.IndexAny(list+",", ",;")] }
+	return r.TLS != nil || isSecure(first(r.Header.Get("X-Forwarded-Proto"))) || isSecure(first(standard))
+}
+
 // lastUntrusted returns the first hop if all are trusted.
 func lastUntrusted(hops []Hop, trusted func(netip.Addr) bool) (hop Hop) {
 	for _, hop = range slices.Backward(hops) {

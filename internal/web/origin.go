@@ -114,7 +114,7 @@ func (h *handler) ownHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !h.isOwn(r) {
 			allow := r.Host
-			if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" { // a lie changes only the advice
+			if usesTLS(r) {
 				allow = "https://" + allow
 			}
 			h.refuse(w, "Host", r.Host, allow)
@@ -181,7 +181,7 @@ func (h *handler) ownOrigin(w http.ResponseWriter, r *http.Request) bool {
 	// A browser sends a scheme and a host, and nothing else that a URL may have.
 	if u, err := url.Parse(given); err == nil && u.Host != "" && given == u.Scheme+"://"+u.Host {
 		// Anybody on the way can forge the page at http:// of a secure host.
-		secure := r.TLS != nil || slices.ContainsFunc(h.Origins, func(o Origin) bool { return o.secures(u) })
+		secure := usesTLS(r) || slices.ContainsFunc(h.Origins, func(o Origin) bool { return o.secures(u) })
 		if h.isConfigured(u) || strings.EqualFold(u.Host, r.Host) && (u.Scheme == "https" || !secure) {
 			return true
 		}

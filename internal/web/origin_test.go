@@ -243,6 +243,23 @@ func TestPlainPageIsForeignOverTLS(t *testing.T) {
 	}
 }
 
+// Rules: P-91
+func TestPlainPageIsForeignBehindAProxyWithTLS(t *testing.T) {
+	for header, refused := range map[string]bool{
+		"X-Forwarded-Proto: https": true, "Forwarded: for=192.0.2.1;proto=https": true, "X-Forwarded-Proto: wss": true,
+		"X-Forwarded-Proto: http": false, "Forwarded: for=192.0.2.1;proto=http": false, "X-Forwarded-Proto: http, https": false,
+		`Forwarded: Proto="HTTPS";for=192.0.2.1, for=10.0.0.1;proto=http`: true,
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://127.0.0.1:8443/ws", nil)
+		r.Header = origins("http://127.0.0.1:8443")
+		name, value, _ := strings.Cut(header, ": ")
+		r.Header.Set(name, value)
+		if web.New(web.Options{}).ServeHTTP(w, r); (w.Code == http.StatusForbidden) != refused {
+			t.Errorf("%s: status %d", header, w.Code)
+		}
+	}
+}
+
 // Without the scheme, the advised value would also admit a forged page at http://.
 //
 // Rules: P-91
