@@ -9,9 +9,13 @@ import (
 )
 
 // retryTime limits how long repeated checks may take to fail again: first those that ran among
-// others, then the rest. If a server fails everywhere, the later checks keep their first
-// results.
+// others, then the rest. After that, a check is only repeated if it passes a [run.glance].
 const retryTime = 20 * time.Second
+
+// glanceHaste divides the timeout of a glance.
+const glanceHaste = 6
+
+const notRepeated = "other checks may have caused this failure: no time was left to repeat the check alone"
 
 // retry repeats, alone, the checks that failed among others. Otherwise a data race on the
 // list of clients could look like a mistake in reading lines. It belongs to the run's
@@ -72,8 +76,8 @@ func (r *retry) settle(c *Check) {
 	if r.isOver() && r.ctx.Err() == nil {
 		first.blameDeath()
 	}
-	if first.Status == Failed && errors.As(context.Cause(r.ctx), new(limitError)) {
-		first.Remarks = append(first.Remarks, "other checks may have caused this failure: no time was left to repeat the check alone")
+	if first.Status == Failed && errors.As(context.Cause(r.ctx), new(limitError)) && !slices.Contains(first.Remarks, notRepeated) {
+		first.Remarks = append(first.Remarks, notRepeated)
 	}
 	r.store(&first)
 	r.announce(&first)
@@ -85,7 +89,7 @@ func (r *retry) settle(c *Check) {
 // busy machine have caused the failure. Chance must not decide about points, so that is only
 // a remark: the checks of crowds judge how the server handles many connections.
 func (r *run) repeat(first *Result) Result {
-	if r.opts.Once || r.repeats <= 0 || r.isOver() {
+	if r.opts.Once || r.isOver() || !r.affordsRepeat(first) {
 		return *first
 	}
 	if r.frail { // on the used server, the check would first wait for its timeout
@@ -122,6 +126,40 @@ func (r *run) repeat(first *Result) Result {
 	return alone
 }
 
+// affordsRepeat reports whether a repeat is worth its time. If none is left, it adds a remark to a failure.
+func (r *run) affordsRepeat(first *Result) bool {
+	switch {
+	case r.repeats > 0 || r.hindrance(first.Check).Message != "": // that repeat ends at once
+		return true
+	case !r.isLate():
+		return r.glance(first.Check)
+	case first.Status == Failed:
+		first.Remarks = append(first.Remarks, notRepeated)
+	}
+	return false
+}
+
+// glance reports whether a check that has failed may pass alone. It runs the check with a short timeout,
+// so a real failure costs little time. That proves nothing: some checks pass if nothing arrives in time.
+func (r *run) glance(c *Check) bool {
+	defer r.fence.Store(r.fence.Load()) // a late answer must not change it
+	hasty, opts := *c, *r.opts
+	opts.Timeout /= glanceHaste
+	hasty.TestServer = func(t *ServerT) {
+		t.opts = &opts
+		c.TestServer(t)
+	}
+	fails := func(result *Result) bool { return result.Status == Failed || result.isHindered() }
+	result := r.try(&hasty, c.ID+" at a glance")
+	if fails(&result) && result.used { // the failure has replaced that server
+		result = r.try(&hasty, c.ID+" at a glance afresh")
+	}
+	return !fails(&result)
+}
+
+// isLate reports whether half of the limit is over. The checks that have not run yet need the rest.
+func (r *run) isLate() bool { return r.opts.Limit > 0 && r.clock.look() > r.opts.Limit/2 }
+
 // remarkOn adds to a pass that the check has failed at first.
 func (r *Result) remarkOn(first *Result) {
 	r.Status = Remark
@@ -135,7 +173,7 @@ func (r *Result) remarkOn(first *Result) {
 func (r *run) ruleOutPause(first *Result) Result {
 	skipped := first.isHindered() && first.Token != "" && !first.afresh
 	timedOut := first.Kind == Timeout && (first.Cause != "" || r.opts.Server != nil && !first.afresh) // else oneAlone has repeated it
-	r.stalls = r.stalls || r.opts.Limit > 0 && r.clock.look() > r.opts.Limit/2
+	r.stalls = r.stalls || r.isLate()
 	if first.Check.TestServer == nil || !skipped && !timedOut || r.stalls || r.opts.Once || r.isOver() {
 		return *first
 	}

@@ -2,11 +2,14 @@ package conform_test
 
 import (
 	"bufio"
+	"context"
+	"fmt"
 	"io"
 	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/conform"
@@ -284,5 +287,39 @@ func TestPassOnAFreshServerIsARemark(t *testing.T) {
 		if r := runWith(t.Context(), t, opts, check("uses", func(*conform.ServerT) {}), c).Results[1]; r.Status != want {
 			t.Errorf("step %d: %s: %s", step, r.Status, r.Message)
 		}
+	}
+}
+
+// Real timeouts use up the time for repeats. A check that fails only by chance still gets its points
+// afterwards, or says that it may be innocent.
+func TestRepeatsAfterManyTimeouts(t *testing.T) {
+	for limit, want := range map[time.Duration]conform.Status{0: conform.Remark, 110 * time.Second: conform.Remark, 45 * time.Second: conform.Failed} {
+		synctest.Test(t, func(t *testing.T) {
+			var checks []*conform.Check
+			for i := range 30 {
+				checks = append(checks, check(fmt.Sprint("silent-", i), func(t *conform.ServerT) {
+					t.Pause(t.Timeout())
+					t.Fail(conform.Timeout, "an answer", "none came")
+				}))
+			}
+			runs := 0
+			unlucky := check("unlucky", func(t *conform.ServerT) {
+				if runs++; runs == 1 {
+					t.Fail(conform.WrongLine, "one line", "another came")
+				}
+			})
+			opts := conform.Options{Limit: limit, Timeout: conform.DefaultTimeout, Workers: 31, Dial: func(context.Context, string) (net.Conn, error) {
+				here, there := net.Pipe()
+				return here, there.Close()
+			}}
+			report := runWith(t.Context(), t, opts, append(checks, unlucky)...)
+			r := report.Results[30]
+			if warns := strings.Contains(strings.Join(r.Remarks, ""), "no time was left"); r.Status != want || warns != (want == conform.Failed) {
+				t.Errorf("limit %v: %s with the remarks %q", limit, r.Status, r.Remarks)
+			}
+			if report.Took > 40*time.Second {
+				t.Errorf("limit %v: the run took %v", limit, report.Took)
+			}
+		})
 	}
 }
