@@ -258,6 +258,9 @@ func clientLineEnd(t *conform.ClientT) {
 
 func clientCloses(t *conform.ClientT) {
 	p, sum := asked(t)
+	// After a quick answer, our kernel delays its ACKs, and the client's holds game over back for them. If the
+	// client has not read the answer, its close then discards that line.
+	t.Pause(conform.Poll)
 	p.TrySend(sum + "\n") // sumclient-waits covers whether it waits for the answers
 	if line, ok := p.Line(patience); ok && strings.TrimSuffix(line, "\r") != "game over" {
 		p.TrySend("error\n")

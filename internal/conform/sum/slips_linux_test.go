@@ -36,6 +36,10 @@ if "probe" in sys.argv[1]:
     socket.create_connection(sys.argv[2:]).close()
     time.sleep(4 * ("pause" in sys.argv[1]))
 slip, conn = sys.argv[1], socket.create_connection(sys.argv[2:])
+if slip == "never reads":
+    conn.sendall(b"100+23\n")
+    time.sleep(1)
+    conn.sendall(b"bla+bla\n"), conn.sendall(b"game over\n"), conn.close(), sys.exit()
 for request in b"100+23\n", b"bla+bla\n":
     conn.sendall(request)
     time.sleep("sleep" in slip)
@@ -83,6 +87,7 @@ func TestSlipsOfClients(t *testing.T) {
 		{"sleep", "sumclient-pieces", conform.Passed},
 		{"sleep and recv", "sumclient-pieces", conform.Failed},
 		{"none", "sumclient-closes", conform.Passed},
+		{"never reads", "sumclient-closes", conform.Passed},
 		{"probe", "sumclient-closes", conform.Passed},
 		{"probe and pause", "sumclient-asks", conform.Passed},
 		{"crash", "sumclient-closes", conform.Remark},
