@@ -53,6 +53,10 @@ func TestUsersWaitsForLostNames(t *testing.T) {
 	}
 	slow.fences.Store(2)
 	one.Write(cluster.Entry{Key: "amy", Deleted: true})
+	eventually(t, "there is no list", func() (none bool) {
+		one.Do(func() { none = one.Users() == nil })
+		return none
+	})
 	if got := usersOf(one); got != "users amy\n" {
 		t.Errorf("got %q", got)
 	}

@@ -117,12 +117,17 @@ func (r *Room) live() *link {
 }
 
 // Users returns the line that lists the connections of all nodes (P-55), or of this node while
-// it is partitioned.
+// it is partitioned. It returns nil while our members claim lost names again, because the list
+// would lack them. [Room.SettleNames] waits for that.
 func (r *Room) Users() []byte {
-	if l := r.live(); l != nil {
+	switch l := r.live(); {
+	case l == nil:
+		return r.hub.Users()
+	case l.regaining.Load() > 0:
+		return nil
+	default:
 		return l.presence.answer()
 	}
-	return r.hub.Users()
 }
 
 // SettleNames replies when this node knows every name that any node has answered with (P-84).

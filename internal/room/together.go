@@ -16,7 +16,7 @@ type Cluster interface {
 	Rename(m *hub.Member, name string, reply func(error))
 	Publish(from *hub.Member, b *hub.Block, reply func(n int))
 	Whisper(from *hub.Member, name string, b *hub.Block, reply func(error))
-	Users() []byte
+	Users() []byte // nil if it needs SettleNames again
 	// These wait until this node has applied what other nodes have answered (P-84).
 	SettleNames(reply func()) (giveUp func())
 	SettleMessages(reply func()) (giveUp func())
@@ -96,13 +96,23 @@ func (r *Together) pass(m *Member, a session.Ask, reply func(session.Reply)) {
 		r.cluster.Whisper(m.in, a.Name, a.Block, done)
 	case session.Users:
 		reply = r.abandonable(m, reply)
-		m.settle(&m.knowsNames, r.cluster.SettleNames, func() {
-			m.conn.InTurn(func() { reply(session.Reply{Lines: r.cluster.Users()}) })
-		})
+		m.settle(&m.knowsNames, r.cluster.SettleNames, func() { r.listUsers(m, reply) })
 	default: // Settle and Switch
 		reply = r.abandonable(m, reply)
 		m.settle(&m.knowsMessages, r.cluster.SettleMessages, func() { done(nil) })
 	}
+}
+
+// listUsers replies in m's turn. The node may have lost its names since m's fence, and then m waits
+// again (P-55). That wait is rare and is never given up: m.unsettle may belong to a later command.
+func (r *Together) listUsers(m *Member, reply func(session.Reply)) {
+	m.conn.InTurn(func() {
+		if line := r.cluster.Users(); line != nil {
+			reply(session.Reply{Lines: line})
+			return
+		}
+		r.cluster.SettleNames(func() { r.listUsers(m, reply) })
+	})
 }
 
 // abandonable lets drop end the wait for a reply that has no effect. Only the first reply counts.

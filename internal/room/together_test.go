@@ -21,6 +21,7 @@ type nodes struct {
 	dropped bool
 	left    bool
 	gaveUp  bool
+	unnamed bool // the member has lost its name
 	replies []func()
 }
 
@@ -30,7 +31,12 @@ func (*nodes) Join(_ hub.Recipient, _ func() bool, reply func(*hub.Member, strin
 	return func() {}
 }
 
-func (*nodes) Users() []byte { return []byte("users amy\n") }
+func (n *nodes) Users() []byte {
+	if n.unnamed {
+		return nil
+	}
+	return []byte("users amy\n")
+}
 
 func (n *nodes) SettleNames(reply func()) (giveUp func())    { return n.wait("names", reply) }
 func (n *nodes) SettleMessages(reply func()) (giveUp func()) { return n.wait("messages", reply) }
@@ -61,6 +67,26 @@ func TestOneReadWaitsOnce(t *testing.T) {
 	}
 	if want := "names, names, messages, "; n.waited != want {
 		t.Errorf("it waited for %q, want %q", n.waited, want)
+	}
+}
+
+// A node can stand still between the fence and the turn of a list, and lose its names meanwhile.
+//
+// Rules: P-55
+func TestListWaitsAgainForLostNames(t *testing.T) {
+	n, c := new(nodes), new(patient)
+	var m room.Member
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}, new(session.Stats))
+	m.Receive(time.Now(), []byte("users\n"))
+	n.replies[0]()
+	n.unnamed = true
+	if c.turns[0](); len(n.replies) != 2 {
+		t.Fatal("the list has not waited again")
+	}
+	n.unnamed = false
+	n.replies[1]()
+	if c.turns[1](); output(&m) != "users amy\n" {
+		t.Errorf("got %q", output(&m))
 	}
 }
 
