@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -125,7 +126,12 @@ func pull(from jetstream.Consumer, count int, to receiver, opts ...jetstream.Fet
 	return err
 }
 
+// overdue is when the library ends a batch by itself. If the node has stood still for so long, that
+// drops the entries that have arrived, without an error. [complete] would notice it only at the next one.
+const overdue = jetstream.DefaultExpires + time.Second
+
 func fetch(from jetstream.Consumer, count int, to receiver, opts []jetstream.FetchOpt) (got bool, err error) {
+	began := time.Now()
 	batch, err := from.Fetch(count, opts...)
 	if err != nil {
 		return false, err
@@ -139,7 +145,10 @@ func fetch(from jetstream.Consumer, count int, to receiver, opts []jetstream.Fet
 			return got, err
 		}
 	}
-	return got, batch.Error()
+	if time.Since(began) >= overdue {
+		err = errMissing
+	}
+	return got, cmp.Or(batch.Error(), err)
 }
 
 // consume creates a consumer. The library's ordered one waits 10 s for an answer that
