@@ -259,11 +259,14 @@ func clientLineEnd(t *conform.ClientT) {
 func clientCloses(t *conform.ClientT) {
 	p, sum := asked(t)
 	// After a quick answer, our kernel delays its ACKs, and the client's holds game over back for them. If the
-	// client has not read the answer, its close then discards that line.
-	t.Pause(conform.Poll)
-	p.TrySend(sum + "\n") // sumclient-waits covers whether it waits for the answers
+	// client has not read an answer, its close then discards that line.
+	answer := func(line string) {
+		t.Pause(conform.Poll)
+		p.TrySend(line + "\n")
+	}
+	answer(sum) // sumclient-waits covers whether it waits for the answers
 	if line, ok := p.Line(patience); ok && strings.TrimSuffix(line, "\r") != "game over" {
-		p.TrySend("error\n")
+		answer("error")
 		await(t, p, "game over")
 	} else if !ok {
 		p.ExpectLine("bla+bla") // fails with the reason

@@ -40,6 +40,11 @@ if slip == "never reads":
     conn.sendall(b"100+23\n")
     time.sleep(1)
     conn.sendall(b"bla+bla\n"), conn.sendall(b"game over\n"), conn.close(), sys.exit()
+if slip == "reads once":
+    conn.sendall(b"100+23\n"), conn.recv(99), time.sleep(0.3)
+    for part in b"bla+bla", b"\n", b"game over", b"\n":
+        conn.sendall(part), time.sleep(0.002)
+    conn.close(), sys.exit()
 for request in b"100+23\n", b"bla+bla\n":
     conn.sendall(request)
     time.sleep("sleep" in slip)
@@ -88,6 +93,7 @@ func TestSlipsOfClients(t *testing.T) {
 		{"sleep and recv", "sumclient-pieces", conform.Failed},
 		{"none", "sumclient-closes", conform.Passed},
 		{"never reads", "sumclient-closes", conform.Passed},
+		{"reads once", "sumclient-closes", conform.Passed},
 		{"probe", "sumclient-closes", conform.Passed},
 		{"probe and pause", "sumclient-asks", conform.Passed},
 		{"crash", "sumclient-closes", conform.Remark},
