@@ -211,6 +211,9 @@ func skipNone(string) bool { return false }
 
 // nextExcept is next with another rule for which lines to skip.
 func (p *Peer) nextExcept(within time.Duration, skips func(line string) bool) (string, error) {
+	if p.t.firstWait > 0 {
+		within, p.t.firstWait = max(within, p.t.firstWait), 0
+	}
 	ctx, cancel := p.t.within(within)
 	defer cancel()
 	return p.nextUntil(ctx, skips)

@@ -146,6 +146,9 @@ func (r *run) glance(c *Check) bool {
 	hasty, opts := *c, *r.opts
 	opts.Timeout /= glanceHaste
 	hasty.TestServer = func(t *ServerT) {
+		if r.opts.Server != nil && !t.used { // a program may listen well before it accepts
+			t.firstWait = r.opts.Timeout
+		}
 		t.opts = &opts
 		c.TestServer(t)
 	}

@@ -295,13 +295,6 @@ func TestPassOnAFreshServerIsARemark(t *testing.T) {
 func TestRepeatsAfterManyTimeouts(t *testing.T) {
 	for limit, want := range map[time.Duration]conform.Status{0: conform.Remark, 110 * time.Second: conform.Remark, 45 * time.Second: conform.Failed} {
 		synctest.Test(t, func(t *testing.T) {
-			var checks []*conform.Check
-			for i := range 30 {
-				checks = append(checks, check(fmt.Sprint("silent-", i), func(t *conform.ServerT) {
-					t.Pause(t.Timeout())
-					t.Fail(conform.Timeout, "an answer", "none came")
-				}))
-			}
 			runs := 0
 			unlucky := check("unlucky", func(t *conform.ServerT) {
 				if runs++; runs == 1 {
@@ -312,7 +305,7 @@ func TestRepeatsAfterManyTimeouts(t *testing.T) {
 				here, there := net.Pipe()
 				return here, there.Close()
 			}}
-			report := runWith(t.Context(), t, opts, append(checks, unlucky)...)
+			report := runWith(t.Context(), t, opts, append(timeouts(30), unlucky)...)
 			r := report.Results[30]
 			if warns := strings.Contains(strings.Join(r.Remarks, ""), "no time was left"); r.Status != want || warns != (want == conform.Failed) {
 				t.Errorf("limit %v: %s with the remarks %q", limit, r.Status, r.Remarks)
@@ -322,4 +315,54 @@ func TestRepeatsAfterManyTimeouts(t *testing.T) {
 			}
 		})
 	}
+}
+
+// sleepy is a program that greets each client, but none in its first second.
+type sleepy struct{ awake atomic.Pointer[time.Time] }
+
+func (s *sleepy) Start(context.Context) error {
+	s.awake.Store(new(time.Now().Add(time.Second)))
+	return nil
+}
+
+func (*sleepy) Output() (last, ending string) { return "", "" }
+func (*sleepy) Elsewhere() string             { return "" }
+func (*sleepy) Stop()                         {}
+
+func (s *sleepy) dial(context.Context, string) (net.Conn, error) {
+	here, there := net.Pipe()
+	time.AfterFunc(time.Until(*s.awake.Load()), func() {
+		io.WriteString(there, "yes\n")
+		there.Close()
+	})
+	return here, nil
+}
+
+// A glance follows a failure, so its server has just started.
+func TestGlanceWaitsForASlowStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runs := 0
+		unlucky := check("unlucky", func(t *conform.ServerT) {
+			if runs++; runs == 1 {
+				t.Fail(conform.WrongLine, "one line", "another came")
+			}
+			t.Dial("alice").ExpectLine("yes")
+		})
+		program := new(sleepy)
+		opts := conform.Options{Timeout: conform.DefaultTimeout, Workers: 31, Server: program, Dial: program.dial}
+		if r := runWith(t.Context(), t, opts, append(timeouts(30), unlucky)...).Results[30]; r.Status != conform.Remark {
+			t.Errorf("%s: %s", r.Status, r.Message)
+		}
+	})
+}
+
+// timeouts returns n checks that always wait in vain.
+func timeouts(n int) (checks []*conform.Check) {
+	for i := range n {
+		checks = append(checks, check(fmt.Sprint("silent-", i), func(t *conform.ServerT) {
+			t.Pause(t.Timeout())
+			t.Fail(conform.Timeout, "an answer", "none came")
+		}))
+	}
+	return checks
 }

@@ -32,8 +32,9 @@ type T struct {
 	learned func(check string) string
 
 	peers     []*Peer
-	slowEnds  int // see [Peer.Leave]
-	extraGaps int // see [Peer.LetRead]
+	firstWait time.Duration // the least time for the first line; see [run.glance]
+	slowEnds  int           // see [Peer.Leave]
+	extraGaps int           // see [Peer.LetRead]
 	remarks   []string
 	habit     *Habit // what other checks overlook if this one fails
 	taken     int    // see [maxTaken]
