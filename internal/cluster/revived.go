@@ -34,11 +34,14 @@ func (l *link) backdateLeases() {
 }
 
 // releaseRevived deletes the names that NATS has, although this node has seen their end. Otherwise
-// the next node that joins would believe them. The loop does not call it.
+// the next node that joins would believe them. If NATS has lost a name instead, it ends the link: new
+// entries may have hidden that loss from [NATS.Follow]. The loop does not call it.
 func (l *link) releaseRevived() {
 	ctx, cancel := context.WithCancel(l.ctx)
 	defer cancel()
-	applied := l.applied.now()
+	var applied uint64
+	var unseen map[string]*holding
+	l.room.opts.Do(func() { applied, unseen = l.applied.now(), maps.Clone(l.presence.names) })
 	entries, err := ask(ctx, l, func(context.Context) (<-chan Entry, error) { return l.nats.Follow(ctx, Names, 0) })
 	if err != nil {
 		return
@@ -48,6 +51,9 @@ func (l *link) releaseRevived() {
 		if e.Sequence >= applied {
 			cancel()
 		}
+		if h := unseen[e.Key]; h != nil && h.sequence == e.Sequence && !e.Deleted {
+			delete(unseen, e.Key)
+		}
 		if e.Sequence <= applied && !e.Deleted && proto.ValidName(e.Key) {
 			l.room.opts.Do(func() {
 				if l.presence.names[e.Key] == nil {
@@ -56,9 +62,24 @@ func (l *link) releaseRevived() {
 			})
 		}
 	}
+	for _, h := range unseen {
+		if l.isLost(h) {
+			l.fail(ErrLost)
+			return
+		}
+	}
 	for _, e := range revived {
 		l.release(e.Key, e.Sequence) // fails if it was only deleted a moment ago
 	}
+}
+
+// isLost reports whether NATS lacks the entry that gives a name, although none has replaced it.
+func (l *link) isLost(h *holding) (lost bool) {
+	newest, err := l.newest(Names, h.name)
+	if err == nil && newest.Sequence != h.sequence && l.settleNames() == nil {
+		l.room.opts.Do(func() { lost = l.presence.names[h.name] == h })
+	}
+	return lost
 }
 
 // forgetStray forgets the names that this node has learned from a replica, although the leader of

@@ -188,3 +188,29 @@ func TestLeaseFromTheFuture(t *testing.T) {
 func isLeaseOfOne(e *cluster.Entry) bool {
 	return strings.HasPrefix(e.Key, strings.TrimSuffix(cluster.Identity{Node: "one"}.Lease(), "."))
 }
+
+// After a power cut, NATS may lack a name that this node has seen. New entries can hide the gap.
+//
+// Rules: P-11, P-55
+func TestNameThatNATSHasLost(t *testing.T) {
+	dir := t.TempDir()
+	nats := startNATS(t, dir, 0)
+	var seen atomic.Bool
+	one := open(t, nats, editing(nats.ClientURL(), func(e *cluster.Entry) bool {
+		if e.Key == "disguise" && !seen.Swap(true) {
+			e.Key, e.Value = "ghost", cluster.HolderOf(there, 7, 0).Encode()
+		}
+		return true
+	}))
+	defer one.Close() // before the second NATS stops
+	one.Write(cluster.Entry{Key: there.Lease()})
+	one.Write(cluster.Entry{Key: "disguise"})
+	if users := usersOf(one); users != "users ghost\n" {
+		t.Fatalf("got %q", users)
+	}
+	port := portOf(nats)
+	nats.Shutdown()
+	nats.WaitForShutdown()
+	startNATS(t, dir, port)
+	eventually(t, "the node joins again", func() bool { return one.Stats.Partitions.Load() > 0 })
+}
