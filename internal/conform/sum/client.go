@@ -273,14 +273,14 @@ func clientCloses(t *conform.ClientT) {
 	}
 	t.Note("The server closes the connection without an answer. The client must do the same.")
 	p.HalfClose()
-	if line, ok := p.Line(t.Timeout()); ok {
+	if line, ok := p.Line(patience); ok {
 		cause := ""
 		if strings.TrimSpace(line) == "2+2" {
 			cause = "it sends 2+2 on a connection that it should have closed: sending must fail there"
 		}
 		t.FailBecause(cause, conform.ExtraLine, "EOF", "it sent %s after game over", conform.Quote(line+"\n"))
 	}
-	p.Gone(patience)
+	p.Gone(t.Timeout())
 	if !t.Manages(func() { t.NotCrashed("") }) { // no proof: 2+2 has to fail
 		t.Warn("it ends with an error after game over; look whether that comes from closing the connection, or only from 2+2")
 	}

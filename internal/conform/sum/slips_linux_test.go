@@ -51,6 +51,8 @@ for request in b"100+23\n", b"bla+bla\n":
     print("Got", conn.recv(99).decode() if "recv" in slip else conn.makefile().readline(), flush=True)
 conn.sendall(b"game over\n")
 assert slip != "crash"
+if slip == "late 2+2":
+    time.sleep(4), conn.sendall(b"2+2\n")
 if slip == "reconnect":
     conn = socket.create_connection(sys.argv[2:])
 `
@@ -94,6 +96,7 @@ func TestSlipsOfClients(t *testing.T) {
 		{"none", "sumclient-closes", conform.Passed},
 		{"never reads", "sumclient-closes", conform.Passed},
 		{"reads once", "sumclient-closes", conform.Passed},
+		{"late 2+2", "sumclient-closes", conform.Failed},
 		{"probe", "sumclient-closes", conform.Passed},
 		{"probe and pause", "sumclient-asks", conform.Passed},
 		{"crash", "sumclient-closes", conform.Remark},
