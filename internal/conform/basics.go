@@ -45,6 +45,19 @@ func (p *Peer) Greeting() (g Greeting) {
 	return g
 }
 
+// MayBeStarting reports whether the run has started the server, and can ask it something. Such a program
+// may listen well before it serves, so silence does not show that it has no greeting.
+func (t *ServerT) MayBeStarting() bool { return t.opts.Server != nil && t.fence != nil }
+
+// AwaitService sends the [Fence] and waits for any line. It reports whether that was something else than
+// the answer. Further lines to p do not matter.
+func (p *Peer) AwaitService() (other bool) {
+	p.TrySend(p.fence.Command + "\n")
+	line, ok := p.Line(p.t.opts.Timeout)
+	p.Ignore()
+	return ok && !p.fence.Is(strings.TrimSpace(line))
+}
+
 // IsLike reports whether both greetings have the same shape, in any words.
 func (g Greeting) IsLike(other Greeting) bool {
 	return g.lines == other.lines && g.prompt == other.prompt

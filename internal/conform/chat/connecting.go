@@ -93,6 +93,10 @@ var connecting = []*conform.Check{
 const greets = "it sends this to each new client before the first command"
 
 func noGreeting(t *conform.ServerT) {
+	if t.MayBeStarting() {
+		t.Note("First, carol waits until the server has started.")
+		t.Dial("carol").AwaitService()
+	}
 	t.Note("The client speaks first, so nothing may come within %v.", conform.Silence)
 	alice := t.Dial("alice")
 	first := alice.Greeting()

@@ -39,6 +39,11 @@ var basicChecks = []*conform.Check{
 			p := t.Dial("alice")
 			t.Note("The client speaks first, so nothing may come for %v.", conform.Silence)
 			greeting := p.Greeting()
+			if greeting.Text == "" && t.MayBeStarting() && p.AwaitService() {
+				p.Leave()
+				t.Note("That may have been a late greeting, so alice tries again.")
+				greeting = t.Dial("alice").Greeting()
+			}
 			if greeting.Text == "" {
 				return
 			}
