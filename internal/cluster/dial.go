@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"golang.org/x/sync/semaphore"
+	"golang.org/x/sync/singleflight"
 )
 
 const (
@@ -61,6 +62,10 @@ type remote struct {
 	serving *semaphore.Weighted    // see serveBytes
 	reading *semaphore.Weighted    // see maxReads
 	held    sync.Map               // by Entry.ID: a channel that Append closes; see Entry.Held
+
+	next      atomic.Uint64 // the sequence of the next message for Follow
+	verified  atomic.Uint64 // the library's number of reconnects at the last [remote.verifyOnce]
+	verifying singleflight.Group
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -326,6 +331,11 @@ func (n *remote) Extent(ctx context.Context) (Extent, error) {
 }
 
 func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
+	if to == Messages {
+		if err := n.verifyOnce(ctx); err != nil {
+			return 0, err
+		}
+	}
 	m := nats.NewMsg(n.opts.subject(to, e.Key))
 	m.Data = e.Value
 	opts := []jetstream.PublishOpt{jetstream.WithRetryAttempts(0), jetstream.WithMsgID(e.ID), jetstream.WithMsgTTL(e.TTL)}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -169,6 +170,48 @@ func TestNATSForgetsTheLast(t *testing.T) {
 	}
 	if err := b.login("bob"); err != nil {
 		t.Error(err)
+	}
+}
+
+// Messages that wait while NATS restarts must not fill the gap of lost ones, before Follow has seen it.
+//
+// Rules: X-2
+func TestNoMessageTakesALostSequence(t *testing.T) {
+	now, before := t.TempDir(), filepath.Join(t.TempDir(), "before")
+	nats := startNATS(t, now, 0)
+	port := portOf(nats)
+	conn, err := cluster.Dial(t.Context(), &cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Log: slog.New(slog.DiscardHandler)}, 1000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	// write returns the outcome of the first attempt that reaches NATS.
+	write := func() (sequence uint64, err error) {
+		eventually(t, "NATS answers", func() bool {
+			sequence, err = conn.Append(t.Context(), cluster.Messages, cluster.Entry{})
+			return err == nil || errors.Is(err, cluster.ErrLost)
+		})
+		return sequence, err
+	}
+	nats.Shutdown()
+	nats.WaitForShutdown()
+	if err := os.CopyFS(before, os.DirFS(now)); err != nil {
+		t.Fatal(err)
+	}
+	nats = startNATS(t, now, port)
+	if _, err := write(); err != nil {
+		t.Fatalf("after a restart without a loss: %v", err)
+	}
+	entries, err := conn.Follow(t.Context(), cluster.Messages, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	<-entries
+	nats.Shutdown()
+	nats.WaitForShutdown()
+	startNATS(t, before, port)
+	if sequence, err := write(); err == nil {
+		t.Errorf("a second message has the sequence %d", sequence)
 	}
 }
 
