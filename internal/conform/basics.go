@@ -84,15 +84,20 @@ func (g Greeting) Habit() Habit {
 	return h
 }
 
-// LineEnd waits for a line and judges how it ends. It returns the line, and the next one
-// if that follows immediately. There may be none: other checks cover that.
-func (p *Peer) LineEnd() (lines []string) { return p.lineEnd(false) }
+// LineEnd lets from send a request, waits for the line that p gets for it, and judges how that ends. It
+// returns the line, and the next one if that follows immediately. There may be none: other checks cover that.
+func (p *Peer) LineEnd(from *Peer, request string) (lines []string) {
+	return p.lineEnd(from, request, false)
+}
 
 // LineEndIfAny is [Peer.LineEnd], but leaves text with neither CR nor LF at its end to other checks.
-func (p *Peer) LineEndIfAny() (lines []string) { return p.lineEnd(true) }
+func (p *Peer) LineEndIfAny(from *Peer, request string) (lines []string) {
+	return p.lineEnd(from, request, true)
+}
 
-func (p *Peer) lineEnd(mayLack bool) (lines []string) {
+func (p *Peer) lineEnd(from *Peer, request string, mayLack bool) (lines []string) {
 	const expected = "a line that ends with one LF, without a CR"
+	from.Send(request)
 	line, ok := p.Line(p.t.opts.Timeout)
 	if !ok && (p.Pending() == "" || mayLack && !strings.HasSuffix(p.Pending(), "\r")) {
 		return nil
@@ -103,6 +108,11 @@ func (p *Peer) lineEnd(mayLack bool) (lines []string) {
 	lines = append(lines, line)
 	if next, more := p.Line(Silence); more {
 		lines = append(lines, next)
+	} else if p.Pending() == "" && !p.IsEnded() && from.TrySend(request+"\n") {
+		// However late a second newline is, it comes before the next line.
+		if next, more = p.Line(p.t.opts.Timeout); more && isEmpty(next) {
+			lines = append(lines, next)
+		}
 	}
 	blank := isEmpty(line) || isEmpty(lines[len(lines)-1])
 	if rest := p.Pending(); !blank && strings.Trim(rest, "\r") == "" && rest != "" {

@@ -26,8 +26,7 @@ func greeting() *conform.Check {
 func lineEnd() *conform.Check {
 	c := check("line-end", func(t *conform.ServerT) {
 		p := t.Dial("alice")
-		p.Send("help")
-		p.LineEnd()
+		p.LineEnd(p, "help")
 	})
 	c.Needs = []string{"greeting"}
 	return c

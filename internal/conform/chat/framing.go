@@ -173,24 +173,21 @@ func quiet(t *conform.ServerT, peers ...*conform.Peer) {
 func lineEnd(t *conform.ServerT) {
 	alice := t.Dial("alice")
 	if t.Step() < forwardFrom {
-		alice.Send("msg " + t.Text("hello"))
-		alice.LineEnd()
+		alice.LineEnd(alice, "msg "+t.Text("hello"))
 		return
 	}
 	var lines []string
 	if t.Step() >= answersFrom {
-		alice.Send(t.Fence().Command)
-		lines = alice.LineEnd()
+		lines = alice.LineEnd(alice, t.Fence().Command)
 	}
 	bob := t.Dial("bob")
 	awaitMembers(t, 2)
-	alice.Send("msg " + t.Text("hello"))
 	alice.Ignore()
 	end := bob.LineEnd
 	if len(lines) > 0 { // answers have their LF, so msg-reaches-others covers a message without one
 		end = bob.LineEndIfAny
 	}
-	lines = append(lines, end()...)
+	lines = append(lines, end(alice, "msg "+t.Text("hello"))...)
 	isRight := func(line string) bool { return !strings.HasSuffix(line, " ") }
 	if len(lines) > 1 && !slices.ContainsFunc(lines, isRight) {
 		t.Overlook(conform.EndingIn(" ", "the space at the end of each line"))

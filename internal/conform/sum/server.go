@@ -150,8 +150,7 @@ func whyAlways(t *conform.ServerT, p *conform.Peer, got string) string {
 
 func lineEnd(t *conform.ServerT) {
 	p := t.Dial("alice")
-	p.Send("2+3")
-	switch lines := p.LineEnd(); len(lines) {
+	switch lines := p.LineEnd(p, "2+3"); len(lines) {
 	case 0:
 		t.Unmet("it does not answer: see sum-adds")
 	case 1:

@@ -1,6 +1,7 @@
 package sum_test
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"net"
@@ -55,6 +56,41 @@ func TestGreetingOfASlowStart(t *testing.T) {
 			if r := report.Results[0]; r.Status != conform.Failed || r.Habit == nil {
 				t.Errorf("%s %s, with the habit %v", c.ID, r.Status, r.Habit)
 			}
+		})
+	}
+}
+
+// dialLateNewline connects to a server that sends an empty line one second after each answer.
+func dialLateNewline(context.Context, string) (net.Conn, error) {
+	here, there := net.Pipe()
+	go func() {
+		defer there.Close()
+		for requests := bufio.NewScanner(there); requests.Scan(); {
+			io.WriteString(there, "5\n")
+			<-time.After(time.Second)
+			io.WriteString(there, "\n")
+		}
+	}()
+	return here, nil
+}
+
+// If the empty line goes unnoticed, it fails nearly all other checks.
+func TestLateSecondNewline(t *testing.T) {
+	for _, c := range append(sum.ServerChecks(), chat.Checks()...) {
+		if c.ID != "sum-line-end" && c.ID != "line-end" {
+			continue
+		}
+		synctest.Test(t, func(t *testing.T) {
+			alone := *c
+			alone.Needs = nil
+			report, err := conform.Run(t.Context(), c.Target, []*conform.Check{&alone}, conform.Options{Dial: dialLateNewline})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := report.Results[0]; r.Cause != conform.TwoNewlines || r.Habit == nil {
+				t.Errorf("%s %s, with the habit %v", c.ID, r.Status, r.Habit)
+			}
+			<-time.After(time.Second) // until the server has noticed the end
 		})
 	}
 }
