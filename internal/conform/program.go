@@ -35,7 +35,8 @@ type host struct {
 	began  time.Time     // the last start
 	took   time.Duration // by the last start, until the program accepted a connection
 	waited time.Duration // in all restarts; only a blocked port makes them slow
-	heard  bool          // the program has accepted a connection since the last start
+	heard  bool          // the program's system has accepted a connection since the last start
+	awake  bool          // the program has accepted one too, or has had the time; see [ServerT.awaitAccept]
 	used   bool          // a check has run since then
 	worn   bool          // a check has failed since then, and may have left something behind
 	stuck  bool          // the program accepts or answers nobody any more
@@ -57,7 +58,7 @@ func (h *host) ready(ctx context.Context, alone bool) (start int, used bool, err
 		}
 	}
 	h.starts++
-	h.heard, h.worn, h.stuck = false, false, false
+	h.heard, h.awake, h.worn, h.stuck = false, false, false, false
 	asked := time.Now()
 	err = h.program.Start(ctx)
 	h.began = time.Now()
@@ -201,6 +202,29 @@ func (h *host) accepted() {
 	if !h.heard {
 		h.heard, h.took = true, h.took+time.Since(h.began)
 	}
+}
+
+// isWaking reports whether this start of the program may not have reached its first accept yet.
+func (h *host) isWaking(start int) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.program != nil && start == h.starts && !h.awake
+}
+
+// woke records that nobody has to wait for this start any more.
+func (h *host) woke(start int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.awake = h.awake || start == h.starts
+}
+
+// awaitAccept waits until a program that was just started has accepted p or another connection, at most
+// for the timeout. It may listen well before that, and checks would judge its start and not its behaviour.
+func (t *ServerT) awaitAccept(p *Peer) {
+	for end := t.Clock() + t.opts.Timeout; t.run.host.isWaking(t.start) && p.AwaitsAccept() && t.Clock() < end; {
+		t.Pause(beat)
+	}
+	t.run.host.woke(t.start)
 }
 
 // refused returns the reason if a refused connection is final. It returns nil if the

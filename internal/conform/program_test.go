@@ -22,6 +22,7 @@ import (
 type fakeProgram struct {
 	address string
 	slow    int
+	drowsy  time.Duration // between its listen and its first accept
 	serve   func(net.Conn) (ends bool)
 
 	mu       sync.Mutex
@@ -65,6 +66,7 @@ func (f *fakeProgram) Output() (last, ending string) {
 }
 
 func (f *fakeProgram) run() {
+	<-time.After(f.drowsy)
 	for {
 		conn, err := f.listener.Accept()
 		if err != nil {

@@ -96,6 +96,7 @@ func (t *ServerT) DialUnread(who string, prepare func(net.Conn)) *Peer {
 	}
 	p := newPeer(t.T, who, conn)
 	p.fence = t.fence
+	t.awaitAccept(p)
 	return p
 }
 

@@ -63,3 +63,18 @@ func TestPartsNeedNoReader(t *testing.T) {
 		t.Error(result.Status, result.Message)
 	}
 }
+
+// A check begins when the program accepts, and not when its system does. Otherwise a slow start would hide a
+// greeting, or that the program ends after one client.
+func TestChecksWaitForTheFirstAccept(t *testing.T) {
+	program := newFake(t, func(net.Conn) bool { return false })
+	program.drowsy = 4 * conform.Gap
+	result := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program}, check("first", func(t *conform.ServerT) {
+		if t.Dial("alice").AwaitsAccept() {
+			t.Skip("the program has not accepted alice")
+		}
+	})).Results[0]
+	if result.Status != conform.Passed {
+		t.Error(result.Status, result.Message)
+	}
+}
