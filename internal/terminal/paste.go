@@ -23,6 +23,9 @@ var (
 	shortCode = regexp.MustCompile(`\x1b([()][0B]|[78=>])`)
 )
 
+// oldMouse begins a report of the mouse in an old terminal. Raw bytes follow, which need not be UTF-8.
+const oldMouse = "\x1b[M"
+
 // PasteFilter is a terminal whose pastes have only whole characters and whole marks, and no
 // other control sequences. bubbletea would take the end of a paste for the rest of a sequence,
 // and all later keys for more text.
@@ -62,6 +65,8 @@ func (f *PasteFilter) filter(in string) string {
 	}
 	if text = shortCode.ReplaceAllString(strings.TrimSuffix(text, f.held), ""); f.pasting {
 		text = anySequence.ReplaceAllString(strings.ToValidUTF8(text, "?"), "")
+	} else if !strings.Contains(text, oldMouse) { // bubbletea would drop these too, but wait as for a shortCode
+		text = strings.ReplaceAll(strings.ToValidUTF8(text, ""), string(utf8.RuneError), "")
 	}
 	if !found {
 		return text

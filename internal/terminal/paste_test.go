@@ -19,6 +19,8 @@ func testPasteFilter(t *testing.T) {
 		"\x1b|\x1b[|\x1b[A<a\r\tb>\x1b": "\x1b|\x1b[|\x1b[A<a\r\tb>\x1b",
 		"a\xc3|\xa9b":                   "a|éb",
 		"a\r\x1b(Bb\r\x1b7c\x1bb":       "a\rb\rc\x1bb",
+		"a\r\ufffdb\r\xffc":             "a\rb\rc",
+		"\x1b[M`\x90!":                  "\x1b[M`\x90!",
 		"<Stra\xc3|\x9fe>":              "<Stra|ße>",
 		"<\xf0|\x9f|\x98|\x80>":         "<|||😀>",
 		"\x1b[20|0~a\x1b|[201|~\r":      "|<a||>\r",
