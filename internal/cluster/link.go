@@ -190,7 +190,7 @@ func (l *link) follow(log Log, from uint64, apply func(Entry) (backlog int)) {
 				return
 			}
 			if log == Names { // NATS may have crashed
-				l.running.Go(l.releaseRevived)
+				l.running.Go(l.auditNames)
 			}
 		}
 	})

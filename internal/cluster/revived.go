@@ -33,10 +33,10 @@ func (l *link) backdateLeases() {
 	}
 }
 
-// releaseRevived deletes the names that NATS has, although this node has seen their end. Otherwise
+// auditNames deletes the names that NATS has, although this node has seen their end. Otherwise
 // the next node that joins would believe them. If NATS has lost a name instead, it ends the link: new
 // entries may have hidden that loss from [NATS.Follow]. The loop does not call it.
-func (l *link) releaseRevived() {
+func (l *link) auditNames() {
 	ctx, cancel := context.WithCancel(l.ctx)
 	defer cancel()
 	var applied uint64
