@@ -281,6 +281,9 @@ func clientCloses(t *conform.ClientT) {
 		t.FailBecause(cause, conform.ExtraLine, "EOF", "it sent %s after game over", conform.Quote(line+"\n"))
 	}
 	p.Gone(t.Timeout())
+	if part := p.Pending(); strings.TrimSpace(part) != "" {
+		t.Fail(conform.ExtraLine, "EOF", "it sent %s after game over", conform.Quote(part))
+	}
 	if !t.Manages(func() { t.NotCrashed("") }) { // no proof: 2+2 has to fail
 		t.Warn("it ends with an error after game over; look whether that comes from closing the connection, or only from 2+2")
 	}

@@ -53,6 +53,8 @@ conn.sendall(b"game over\n")
 assert slip != "crash"
 if slip == "late 2+2":
     time.sleep(4), conn.sendall(b"2+2\n")
+if slip == "unended 2+2":
+    conn.sendall(b"2+2")
 if slip == "reconnect":
     conn = socket.create_connection(sys.argv[2:])
 `
@@ -97,6 +99,7 @@ func TestSlipsOfClients(t *testing.T) {
 		{"never reads", "sumclient-closes", conform.Passed},
 		{"reads once", "sumclient-closes", conform.Passed},
 		{"late 2+2", "sumclient-closes", conform.Failed},
+		{"unended 2+2", "sumclient-closes", conform.Failed},
 		{"probe", "sumclient-closes", conform.Passed},
 		{"probe and pause", "sumclient-asks", conform.Passed},
 		{"crash", "sumclient-closes", conform.Remark},
