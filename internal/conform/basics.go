@@ -45,17 +45,20 @@ func (p *Peer) Greeting() (g Greeting) {
 	return g
 }
 
-// MayBeStarting reports whether the run has started the server, and can ask it something. Such a program
-// may listen well before it serves, so silence does not show that it has no greeting.
-func (t *ServerT) MayBeStarting() bool { return t.opts.Server != nil && t.fence != nil }
+// LateGreeting waits for a greeting as long as for an answer.
+func (p *Peer) LateGreeting() (g Greeting) {
+	for end := p.t.Clock() + p.t.opts.Timeout; g.Text == "" && !p.IsEnded() && p.t.Clock() < end; {
+		g = p.Greeting()
+	}
+	return g
+}
 
-// AwaitService sends the [Fence] and waits for any line. It reports whether that was something else than
-// the answer. Further lines to p do not matter.
-func (p *Peer) AwaitService() (other bool) {
-	p.TrySend(p.fence.Command + "\n")
-	line, ok := p.Line(p.t.opts.Timeout)
-	p.Ignore()
-	return ok && !p.fence.Is(strings.TrimSpace(line))
+// AllowForStart makes the check wait a third of the timeout for its first line, if the run has started the
+// server. Its first client may be slow while it loads code. A request would show when it serves, but may end it.
+func (t *ServerT) AllowForStart() {
+	if t.opts.Server != nil {
+		t.firstWait = max(t.firstWait, t.opts.Timeout/3)
+	}
 }
 
 // IsLike reports whether both greetings have the same shape, in any words.

@@ -32,7 +32,7 @@ type T struct {
 	learned func(check string) string
 
 	peers     []*Peer
-	firstWait time.Duration // the least time for the first line; see [run.glance]
+	firstWait time.Duration // the least time for the first line; see [run.glance] and [ServerT.AllowForStart]
 	slowEnds  int           // see [Peer.Leave]
 	extraGaps int           // see [Peer.LetRead]
 	remarks   []string

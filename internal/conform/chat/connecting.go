@@ -93,10 +93,7 @@ var connecting = []*conform.Check{
 const greets = "it sends this to each new client before the first command"
 
 func noGreeting(t *conform.ServerT) {
-	if t.MayBeStarting() {
-		t.Note("First, carol waits until the server has started.")
-		t.Dial("carol").AwaitService()
-	}
+	t.AllowForStart()
 	t.Note("The client speaks first, so nothing may come within %v.", conform.Silence)
 	alice := t.Dial("alice")
 	first := alice.Greeting()
@@ -106,9 +103,9 @@ func noGreeting(t *conform.ServerT) {
 	second := bob.Greeting()
 	switch { // a busy server may greet only one of them in time
 	case first.Text != "" && second.Text == "":
-		second = lateGreeting(t, bob)
+		second = bob.LateGreeting()
 	case first.Text == "" && second.Text != "":
-		first = lateGreeting(t, alice)
+		first = alice.LateGreeting()
 	}
 	news := alice.Greeting()
 	if first.IsLike(second) && !news.HasLine() {
@@ -138,14 +135,6 @@ func noGreeting(t *conform.ServerT) {
 			greetsWith(t, bob, conform.Greeting{Text: line + "\n"}, cause)
 		}
 	}
-}
-
-// lateGreeting waits for a greeting as long as for an answer.
-func lateGreeting(t *conform.ServerT, p *conform.Peer) (g conform.Greeting) {
-	for end := t.Clock() + t.Timeout(); g.Text == "" && t.Clock() < end; {
-		g = p.Greeting()
-	}
-	return g
 }
 
 // greetsWith fails the check if something has come to p.

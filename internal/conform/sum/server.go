@@ -33,25 +33,9 @@ func ServerChecks() []*conform.Check {
 var basicChecks = []*conform.Check{
 	{
 		ID: "sum-speaks-second", Rule: proto.S1, Points: 1,
-		Title: "The server sends nothing before the first request",
-		Hint:  "Send no greeting. The client takes it for the answer to its first request.",
-		TestServer: func(t *conform.ServerT) {
-			p := t.Dial("alice")
-			t.Note("The client speaks first, so nothing may come for %v.", conform.Silence)
-			greeting := p.Greeting()
-			if greeting.Text == "" && t.MayBeStarting() && p.AwaitService() {
-				p.Leave()
-				t.Note("That may have been a late greeting, so alice tries again.")
-				greeting = t.Dial("alice").Greeting()
-			}
-			if greeting.Text == "" {
-				return
-			}
-			if greeting.IsLike(t.Dial("bob").Greeting()) {
-				t.Overlook(greeting.Habit())
-			}
-			t.Fail(conform.ExtraLine, "nothing to alice before her first request", "alice got %s", conform.Quote(greeting.Text))
-		},
+		Title:      "The server sends nothing before the first request",
+		Hint:       "Send no greeting. The client takes it for the answer to its first request.",
+		TestServer: speaksSecond,
 	},
 	{
 		ID: "sum-adds", Rule: proto.S1, Points: 3,
@@ -73,6 +57,27 @@ var basicChecks = []*conform.Check{
 			"waits forever.",
 		TestServer: lineEnd,
 	},
+}
+
+func speaksSecond(t *conform.ServerT) {
+	t.AllowForStart()
+	alice := t.Dial("alice")
+	t.Note("The client speaks first, so nothing may come for %v.", conform.Silence)
+	first := alice.Greeting()
+	if first.Text == "" {
+		return
+	}
+	bob := t.Dial("bob")
+	second := bob.Greeting()
+	if second.Text == "" {
+		t.Note("The server may serve one client at a time, so alice leaves.")
+		alice.Leave()
+		second = bob.LateGreeting()
+	}
+	if first.IsLike(second) || second.Text == "" && bob.IsEnded() { // or it serves only one client in all
+		t.Overlook(first.Habit())
+	}
+	t.Fail(conform.ExtraLine, "nothing to alice before her first request", "alice got %s", conform.Quote(first.Text))
 }
 
 // plainNumber returns a number without the digit 0. Otherwise the seed would decide whether a server

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -12,17 +13,19 @@ import (
 
 	"parley/internal/conform"
 	"parley/internal/conform/chat"
+	"parley/internal/conform/record"
 	"parley/internal/conform/sum"
 )
 
-// lateGreeter is a program that greets each client, but serves none in its first second.
+// lateGreeter is a program that greets each client, but serves none in its first half second.
 type lateGreeter struct {
+	greeting string
 	awake    time.Time
 	sessions sync.WaitGroup
 }
 
 func (g *lateGreeter) Start(context.Context) error {
-	g.awake = time.Now().Add(time.Second)
+	g.awake = time.Now().Add(time.Second / 2)
 	return nil
 }
 
@@ -35,7 +38,7 @@ func (g *lateGreeter) dial(context.Context, string) (net.Conn, error) {
 	g.sessions.Go(func() { io.Copy(io.Discard, there) })
 	g.sessions.Go(func() {
 		<-time.After(time.Until(g.awake))
-		io.WriteString(there, "Welcome\n")
+		io.WriteString(there, g.greeting)
 	})
 	return here, nil
 }
@@ -47,7 +50,7 @@ func TestGreetingOfASlowStart(t *testing.T) {
 			continue
 		}
 		synctest.Test(t, func(t *testing.T) {
-			program, alone := new(lateGreeter), *c
+			program, alone := &lateGreeter{greeting: "Welcome\n"}, *c
 			alone.Needs = nil
 			report, err := conform.Run(t.Context(), c.Target, []*conform.Check{&alone}, conform.Options{Server: program, Dial: program.dial})
 			if err != nil {
@@ -55,6 +58,46 @@ func TestGreetingOfASlowStart(t *testing.T) {
 			}
 			if r := report.Results[0]; r.Status != conform.Failed || r.Habit == nil {
 				t.Errorf("%s %s, with the habit %v", c.ID, r.Status, r.Habit)
+			}
+			program = new(lateGreeter)
+			report, err = conform.Run(t.Context(), c.Target, []*conform.Check{&alone}, conform.Options{Server: program, Dial: program.dial})
+			if err != nil {
+				t.Fatal(err)
+			}
+			isSent := func(e record.Event) bool { return e.Kind == record.Sent }
+			if r := report.Results[0]; r.Status != conform.Passed || slices.ContainsFunc(r.Events, isSent) {
+				t.Errorf("without a greeting, %s must pass and send nothing: a request may end the server", c.ID)
+			}
+		})
+	}
+}
+
+// A greeting is overlooked even if the server has no threads, or no loop.
+func TestGreetingOfOneClientAtATime(t *testing.T) {
+	for _, clients := range []int{1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			backlog := make(chan net.Conn, 2)
+			go func() {
+				for i := range 2 {
+					conn := <-backlog
+					if i < clients {
+						io.WriteString(conn, "Welcome\n")
+						io.Copy(io.Discard, conn)
+					}
+					conn.Close()
+				}
+			}()
+			dial := func(context.Context, string) (net.Conn, error) {
+				here, there := net.Pipe()
+				backlog <- there
+				return here, nil
+			}
+			report, err := conform.Run(t.Context(), conform.SumServer, sum.ServerChecks()[:1], conform.Options{Dial: dial, Once: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := report.Results[0]; r.Status != conform.Failed || r.Habit == nil {
+				t.Errorf("with %d clients, %s %s, with the habit %v", clients, r.Check.ID, r.Status, r.Habit)
 			}
 		})
 	}
