@@ -12,9 +12,7 @@ import (
 )
 
 func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan Entry, error) {
-	if from == Messages {
-		n.next.Store(sequence)
-	}
+	n.marks[from].raise(sequence)
 	if err := n.verify(ctx, from, sequence); err != nil {
 		return nil, err
 	}
@@ -33,8 +31,8 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 		e := n.entry(from, m, meta)
 		if from == Messages {
 			n.known.Store(e.Sequence + e.Pending)
-			n.next.Store(e.Sequence + 1)
 		}
+		n.marks[from].raise(e.Sequence + 1)
 		if released, ok := n.held.Load(e.ID); ok {
 			<-released.(chan struct{}) //nolint:forcetypeassert // see hold
 		}
@@ -54,38 +52,6 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 		}
 	}()
 	return entries, nil
-}
-
-// verify returns [ErrLost] if a log has been replaced, or would give its next entry a sequence below next.
-func (n *remote) verify(ctx context.Context, log Log, next uint64) error {
-	info, err := n.streams[log].Info(ctx)
-	if errors.Is(err, jetstream.ErrStreamNotFound) && n.conn.ConnectedClusterName() == "" { // else another server may have it
-		return errNoStream
-	}
-	if err != nil {
-		return err
-	}
-	if base := n.bases[log]; info.State.LastSeq+1 < next || base != "" && base != info.Config.Metadata[baseField] {
-		return ErrLost
-	}
-	return nil
-}
-
-// verifyOnce verifies the log of messages once after each reconnect. Otherwise new messages could take the
-// sequences of lost ones before Follow sees the gap, and no node would deliver them.
-func (n *remote) verifyOnce(ctx context.Context) error {
-	if n.conn.Stats().Reconnects == n.verified.Load() {
-		return nil
-	}
-	_, err, _ := n.verifying.Do("", func() (any, error) {
-		reconnects := n.conn.Stats().Reconnects
-		err := n.verify(ctx, Messages, n.next.Load())
-		if err == nil {
-			n.verified.Store(reconnects)
-		}
-		return nil, err
-	})
-	return err
 }
 
 // hold makes Follow wait at the entry with this ID, until release. The context also ends with the

@@ -16,7 +16,6 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 	"golang.org/x/sync/semaphore"
-	"golang.org/x/sync/singleflight"
 )
 
 const (
@@ -55,6 +54,7 @@ type remote struct {
 	js      jetstream.JetStream
 	streams [2]jetstream.Stream    // by Log
 	bases   [2]string              // their baseField, if known: it tells them from later streams of the same names
+	marks   [2]highWater           // by Log
 	broken  atomic.Bool            // the library has lost its connection
 	deaf    atomic.Bool            // NATS has removed a subscription of Serve, and never restores it
 	server  atomic.Pointer[string] // the address of its latest connection
@@ -62,10 +62,6 @@ type remote struct {
 	serving *semaphore.Weighted    // see serveBytes
 	reading *semaphore.Weighted    // see maxReads
 	held    sync.Map               // by Entry.ID: a channel that Append closes; see Entry.Held
-
-	next      atomic.Uint64 // the sequence of the next message for Follow
-	verified  atomic.Uint64 // the library's number of reconnects at the last [remote.verifyOnce]
-	verifying singleflight.Group
 
 	mu     sync.Mutex      // guards breaks
 	breaks context.Context //nolint:containedctx // it ends when the library loses its present connection
@@ -331,10 +327,8 @@ func (n *remote) Extent(ctx context.Context) (Extent, error) {
 }
 
 func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
-	if to == Messages {
-		if err := n.verifyOnce(ctx); err != nil {
-			return 0, err
-		}
+	if err := n.verifyOnce(ctx, to); err != nil {
+		return 0, err
 	}
 	m := nats.NewMsg(n.opts.subject(to, e.Key))
 	m.Data = e.Value

@@ -173,10 +173,16 @@ func TestNATSForgetsTheLast(t *testing.T) {
 	}
 }
 
-// Messages that wait while NATS restarts must not fill the gap of lost ones, before Follow has seen it.
+// Entries that wait while NATS restarts must not fill the gap of lost ones, before Follow has seen it.
 //
-// Rules: X-2
-func TestNoMessageTakesALostSequence(t *testing.T) {
+// Rules: P-11, X-2
+func TestNoEntryTakesALostSequence(t *testing.T) {
+	t.Run("messages", func(t *testing.T) { noEntryTakesALostSequence(t, cluster.Messages, cluster.Entry{}) })
+	t.Run("names", func(t *testing.T) { noEntryTakesALostSequence(t, cluster.Names, cluster.Entry{Key: "amy"}) })
+}
+
+func noEntryTakesALostSequence(t *testing.T, log cluster.Log, e cluster.Entry) {
+	t.Parallel()
 	now, before := t.TempDir(), filepath.Join(t.TempDir(), "before")
 	nats := startNATS(t, now, 0)
 	port := portOf(nats)
@@ -188,7 +194,7 @@ func TestNoMessageTakesALostSequence(t *testing.T) {
 	// write returns the outcome of the first attempt that reaches NATS.
 	write := func() (sequence uint64, err error) {
 		eventually(t, "NATS answers", func() bool {
-			sequence, err = conn.Append(t.Context(), cluster.Messages, cluster.Entry{})
+			sequence, err = conn.Append(t.Context(), log, e)
 			return err == nil || errors.Is(err, cluster.ErrLost)
 		})
 		return sequence, err
@@ -202,7 +208,7 @@ func TestNoMessageTakesALostSequence(t *testing.T) {
 	if _, err := write(); err != nil {
 		t.Fatalf("after a restart without a loss: %v", err)
 	}
-	entries, err := conn.Follow(t.Context(), cluster.Messages, 1)
+	entries, err := conn.Follow(t.Context(), log, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +217,7 @@ func TestNoMessageTakesALostSequence(t *testing.T) {
 	nats.WaitForShutdown()
 	startNATS(t, before, port)
 	if sequence, err := write(); err == nil {
-		t.Errorf("a second message has the sequence %d", sequence)
+		t.Errorf("a second entry has the sequence %d", sequence)
 	}
 }
 

@@ -50,7 +50,7 @@ type NATS interface {
 	// Append adds an entry to a log and returns its sequence. The error is
 	// [ErrConflict] if the entry is guarded and the key has changed. Unless it is a deletion,
 	// the key may also just be changing. The error is [ErrLost] if a reconnect has led to a log
-	// of messages that lacks what Follow has sent.
+	// that lacks what Follow has sent.
 	Append(ctx context.Context, to Log, e Entry) (sequence uint64, err error)
 	// Newest returns the newest entry with a key, or none. It may be out of date.
 	Newest(ctx context.Context, in Log, key string) (Entry, error)
