@@ -265,3 +265,5 @@ func (r *Room) ReconnectPause() time.Duration {
 
 // Known is the newest block that the node has learned of.
 func (r *Room) Known() uint64 { return r.remote().Known() }
+
+func (r *Room) AuditNames() { r.current().auditNames() }

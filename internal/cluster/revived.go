@@ -34,25 +34,27 @@ func (l *link) backdateLeases() {
 }
 
 // auditNames deletes the names that NATS has, although this node has seen their end. Otherwise
-// the next node that joins would believe them. If NATS has lost a name instead, it ends the link: new
-// entries may have hidden that loss from [NATS.Follow]. The loop does not call it.
+// the next node that joins would believe them. If NATS has lost a name instead, it ends the link: entries
+// of other nodes may have hidden that loss from [NATS.Follow]. The loop does not call it.
 func (l *link) auditNames() {
 	ctx, cancel := context.WithCancel(l.ctx)
 	defer cancel()
 	var applied uint64
-	var unseen map[string]*holding
-	l.room.opts.Do(func() { applied, unseen = l.applied.now(), maps.Clone(l.presence.names) })
+	var known map[string]*holding
+	l.room.opts.Do(func() { applied, known = l.applied.now(), maps.Clone(l.presence.names) })
 	entries, err := ask(ctx, l, func(context.Context) (<-chan Entry, error) { return l.nats.Follow(ctx, Names, 0) })
 	if err != nil {
 		return
 	}
 	var revived []Entry
+	confirmed, whole := make(map[*holding]bool), false
 	for e := range entries {
 		if e.Sequence >= applied {
+			whole = true
 			cancel()
 		}
-		if h := unseen[e.Key]; h != nil && h.sequence == e.Sequence && !e.Deleted {
-			delete(unseen, e.Key)
+		if h := known[e.Key]; h != nil {
+			confirmed[h] = h.sequence == e.Sequence && !e.Deleted
 		}
 		if e.Sequence <= applied && !e.Deleted && proto.ValidName(e.Key) {
 			l.room.opts.Do(func() {
@@ -62,11 +64,11 @@ func (l *link) auditNames() {
 			})
 		}
 	}
-	for _, h := range unseen {
-		if l.isLost(h) {
-			l.fail(ErrLost)
-			return
-		}
+	isLost := func(h *holding) bool { return !confirmed[h] && l.ctx.Err() == nil && l.isLost(h) }
+	// A broken connection leads to another scan. Lookups of all that this one has missed would pile up.
+	if whole && slices.ContainsFunc(slices.Collect(maps.Values(known)), isLost) {
+		l.fail(ErrLost)
+		return
 	}
 	for _, e := range revived {
 		l.release(e.Key, e.Sequence) // fails if it was only deleted a moment ago

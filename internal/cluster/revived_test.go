@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"math"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -213,4 +214,66 @@ func TestNameThatNATSHasLost(t *testing.T) {
 	nats.WaitForShutdown()
 	startNATS(t, dir, port)
 	eventually(t, "the node joins again", func() bool { return one.Stats.Partitions.Load() > 0 })
+}
+
+// scripted is NATS whose scans of the names bring only these entries, once they are set.
+type scripted struct {
+	cluster.NATS
+	scan    atomic.Pointer[[]cluster.Entry]
+	lookups atomic.Int32 // of the name amy
+}
+
+func (n *scripted) Follow(ctx context.Context, from cluster.Log, sequence uint64) (<-chan cluster.Entry, error) {
+	scan := n.scan.Load()
+	if scan == nil || sequence > 0 {
+		return n.NATS.Follow(ctx, from, sequence)
+	}
+	entries := make(chan cluster.Entry, len(*scan))
+	defer close(entries)
+	for _, e := range *scan {
+		entries <- e
+	}
+	return entries, nil
+}
+
+func (n *scripted) Newest(ctx context.Context, in cluster.Log, key string) (cluster.Entry, error) {
+	if key == "amy" {
+		n.lookups.Add(1)
+	}
+	return n.NATS.Newest(ctx, in, key)
+}
+
+// A scan that breaks off says nothing about the other names. On a link that often breaks, the
+// lookups of thousands would pile up.
+//
+// Rules: P-11, P-73
+func TestAuditLooksUpOnlyDoubtfulNames(t *testing.T) {
+	nats := new(scripted)
+	opts := cluster.Options{URLs: startNATS(t, t.TempDir(), 0).ClientURL(), Name: "test", Replicas: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (_ cluster.NATS, err error) {
+		nats.NATS, err = cluster.Dial(ctx, &opts, firstID)
+		return nats, err
+	}
+	one := open(t, nil, opts)
+	err := join(t, one).login("amy")
+	claim, _ := nats.Newest(t.Context(), cluster.Names, "amy")
+	if claim.Key = "amy"; err != nil {
+		t.Fatal(err)
+	}
+	last := cluster.Entry{Key: there.Lease(), Sequence: math.MaxUint64}
+	for name, c := range map[string]struct {
+		scan    []cluster.Entry
+		lookups int32
+	}{
+		"broken off":    {nil, 0},
+		"with the name": {[]cluster.Entry{claim, last}, 0},
+		"without it":    {[]cluster.Entry{last}, 1},
+		"with its end":  {[]cluster.Entry{claim, {Key: "amy", Deleted: true}, last}, 1},
+	} {
+		nats.scan.Store(&c.scan)
+		nats.lookups.Store(0)
+		if one.AuditNames(); nats.lookups.Load() != c.lookups {
+			t.Errorf("a scan %s leads to %d lookups", name, nats.lookups.Load())
+		}
+	}
 }
