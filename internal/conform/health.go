@@ -183,8 +183,8 @@ func (r *run) checkVital(suspect, since string) {
 }
 
 // dependsOn reports whether c is the other check or needs it, directly or not.
-func (r *run) dependsOn(c, other *Check) bool {
-	return c == other || slices.ContainsFunc(r.checks, func(need *Check) bool {
+func (r *run) dependsOn(c *Check, other string) bool {
+	return c.ID == other || slices.ContainsFunc(r.checks, func(need *Check) bool {
 		return slices.Contains(c.Needs, need.ID) && r.dependsOn(need, other)
 	})
 }

@@ -212,3 +212,17 @@ func TestVitalCheckRunsFirst(t *testing.T) {
 		t.Error("a check began before the vital one had ended")
 	}
 }
+
+// A later check may drop lines that look like the greeting. If the repeat of the first check overlooked that,
+// it would pass, and nobody would overlook the greeting any more.
+func TestRepeatSeesItsOwnMistake(t *testing.T) {
+	between := check("between", func(*conform.ServerT) {})
+	later := check("later", func(t *conform.ServerT) {
+		t.Overlook(conform.Habit{Says: "each hello", Drop: func(line string) bool { return line == "hello" }})
+		t.Fail(conform.ExtraLine, "nothing", "hello")
+	})
+	between.Needs, later.Needs = []string{"greeting"}, []string{"between"}
+	if r := run(t, serveFirst(t, "hello\n", polite(nil)), greeting(), between, later).Results[0]; r.Status != conform.Failed {
+		t.Error(r.Status, r.Message)
+	}
+}

@@ -319,7 +319,7 @@ func (r *run) hindrance(c *Check) Result {
 	case r.dead != "":
 		result.Message = r.dead
 		return result
-	case r.harmed != "" && r.dependsOn(c, r.vital()):
+	case r.harmed != "" && r.dependsOn(c, r.vital().ID):
 		result.Message = r.harmed
 		return result
 	}
@@ -402,13 +402,13 @@ func (r *run) execute(c *Check, stream string) (result Result) {
 	return
 }
 
-// overlooked returns the habits found so far, in the order of the checks, without that of
-// the check except.
+// overlooked returns the habits found so far, in the order of the checks. It omits those of the check
+// except and of the checks that depend on it. They would hide its own mistake from a repeat.
 func (r *run) overlooked(except string) (all []Overlooked) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.checks {
-		if habit := r.results[c.ID].Habit; habit != nil && c.ID != except {
+		if habit := r.results[c.ID].Habit; habit != nil && !r.dependsOn(c, except) {
 			all = append(all, Overlooked{c.ID, habit})
 		}
 	}
