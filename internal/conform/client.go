@@ -105,20 +105,6 @@ func (t *ClientT) abandon(why string) {
 	t.Skip("%s", why)
 }
 
-// Manages runs a part of a check that another check judges. It reports false if the program
-// fails that part.
-func (t *ClientT) Manages(part func()) (ok bool) {
-	defer func() {
-		if e := recover(); e != nil {
-			if v, isVerdict := e.(verdict); !isVerdict || v.status != Failed || v.kind == BrokeOff {
-				panic(e)
-			}
-		}
-	}()
-	part()
-	return true
-}
-
 // Screen returns everything that the program has shown, without control characters.
 func (t *ClientT) Screen() string { return t.rig.Text() }
 

@@ -219,6 +219,20 @@ func (t *T) Excuse(format string, args ...any) {
 	panic(verdict{status: Skipped, excused: true, message: fmt.Sprintf(format, args...)})
 }
 
+// Manages runs a part of a check that another check judges. It reports false if the program
+// fails that part.
+func (t *T) Manages(part func()) (ok bool) {
+	defer func() {
+		if e := recover(); e != nil {
+			if v, isVerdict := e.(verdict); !isVerdict || v.status != Failed || v.kind == BrokeOff {
+				panic(e)
+			}
+		}
+	}()
+	part()
+	return true
+}
+
 // stopIfInterrupted ends the check if the run is over.
 func (t *T) stopIfInterrupted() {
 	if t.ctx.Err() != nil {

@@ -62,22 +62,39 @@ var basicChecks = []*conform.Check{
 func speaksSecond(t *conform.ServerT) {
 	t.AllowForStart()
 	alice := t.Dial("alice")
-	t.Note("The client speaks first, so nothing may come for %v.", conform.Silence)
+	t.Note("The client speaks first, so nothing may come yet.")
 	first := alice.Greeting()
 	if first.Text == "" {
 		return
 	}
-	bob := t.Dial("bob")
-	second := bob.Greeting()
-	if second.Text == "" {
-		t.Note("The server may serve one client at a time, so alice leaves.")
-		alice.Leave()
-		second = bob.LateGreeting()
-	}
-	if first.IsLike(second) || second.Text == "" && bob.IsEnded() { // or it serves only one client in all
-		t.Overlook(first.Habit())
+	habit := withPromptLine(t, alice, first)
+	var second conform.Greeting // stays empty if the server has no threads, or no loop
+	t.Manages(func() { second = t.Dial("bob").Greeting() })
+	if second.Text == "" || first.IsLike(second) {
+		t.Overlook(habit)
 	}
 	t.Fail(conform.ExtraLine, "nothing to alice before her first request", "alice got %s", conform.Quote(first.Text))
+}
+
+// withPromptLine returns the habit of p's greeting. If its last line comes again after an answer, that line is
+// a prompt, and the habit covers it everywhere.
+func withPromptLine(t *conform.ServerT, p *conform.Peer, g conform.Greeting) conform.Habit {
+	h, lines := g.Habit(), slices.Collect(strings.Lines(g.Text))
+	prompt, whole := strings.CutSuffix(lines[len(lines)-1], "\n")
+	if !whole || strings.TrimSpace(prompt) == "" { // sum-line-end covers empty lines
+		return h
+	}
+	t.Note("That may be a prompt, so alice sends a request.")
+	p.TrySend("1+1\n")
+	if answer, ok := p.Line(t.Timeout()); !ok || answer == prompt {
+		return h
+	}
+	if next, _ := p.Line(t.Timeout() / 3); next == prompt {
+		h.Says += ", and each line " + conform.Quote(prompt+"\n")
+		h.Drop = func(line string) bool { return line == prompt }
+		h.First = len(slices.DeleteFunc(lines, func(line string) bool { return line == prompt+"\n" }))
+	}
+	return h
 }
 
 // plainNumber returns a number without the digit 0. Otherwise the seed would decide whether a server

@@ -137,3 +137,28 @@ func TestLateSecondNewline(t *testing.T) {
 		})
 	}
 }
+
+// A prompt that is a whole line looks like a greeting at first.
+func TestPromptThatIsALine(t *testing.T) {
+	dial := func(context.Context, string) (net.Conn, error) {
+		here, there := net.Pipe()
+		go func() {
+			defer there.Close()
+			io.WriteString(there, "Welcome\nEnter a sum:\n")
+			for requests := bufio.NewScanner(there); requests.Scan(); {
+				io.WriteString(there, "5\nEnter a sum:\n")
+			}
+		}()
+		return here, nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		checks := slices.DeleteFunc(sum.ServerChecks(), func(c *conform.Check) bool { return c.ID != "sum-speaks-second" && c.ID != "sum-line-end" })
+		report, err := conform.Run(t.Context(), conform.SumServer, checks, conform.Options{Dial: dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first, second := report.Results[0], report.Results[1]; first.Status != conform.Failed || second.Status != conform.Passed {
+			t.Errorf("%s %s, %s %s: %s", first.Check.ID, first.Status, second.Check.ID, second.Status, second.Message)
+		}
+	})
+}
