@@ -69,6 +69,14 @@ func (g Greeting) IsLike(other Greeting) bool {
 // HasLine reports whether a client would take something for a line.
 func (g Greeting) HasLine() bool { return g.lines > 0 }
 
+// WithoutPrompts removes the greeting's prompt from the start of a line, however often it is there.
+func (g Greeting) WithoutPrompts(line string) string {
+	for g.prompt != "" && strings.HasPrefix(line, g.prompt) {
+		line = line[len(g.prompt):]
+	}
+	return line
+}
+
 // Habit returns what to overlook if every client gets this greeting.
 func (g Greeting) Habit() Habit {
 	h := Habit{First: g.lines}

@@ -94,7 +94,7 @@ const greets = "it sends this to each new client before the first command"
 
 func noGreeting(t *conform.ServerT) {
 	t.AllowForStart()
-	t.Note("The client speaks first, so nothing may come within %v.", conform.Silence)
+	t.Note("The client speaks first, so nothing may come yet.")
 	alice := t.Dial("alice")
 	first := alice.Greeting()
 	welcome := alice.Overheard()
@@ -407,9 +407,9 @@ func withNotices(g conform.Greeting, notices []string) conform.Habit {
 	}
 	shapes := make(map[string]bool)
 	for _, notice := range notices {
-		shapes[shapeOf(notice)] = true
+		shapes[shapeOf(g.WithoutPrompts(notice))] = true
 	}
-	h.Drop = func(line string) bool { return shapes[shapeOf(line)] }
+	h.Drop = func(line string) bool { return shapes[shapeOf(g.WithoutPrompts(line))] }
 	h.First = keptLines(h, conform.Greeting{Text: g.Text[:strings.LastIndexByte(g.Text, '\n')+1]}) // without the prompt
 	return h
 }

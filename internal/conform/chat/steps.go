@@ -141,10 +141,10 @@ func staysConnected(t *conform.ServerT) {
 	}
 }
 
-// echoed wants the echo of a public message: the whole line, the text alone, or the text
-// after an id. The check echo-with-id covers an id of two words.
+// echoed wants the echo of a public message: a line that ends with its text. The checks echo-with-id
+// and line-end cover what is before and after that.
 func echoed(text string) conform.Want {
-	return conform.Matching(`(msg )?(\S+ ){0,2}(msg )?`+regexp.QuoteMeta(text), "its echo, "+conform.Quote("msg "+text+"\n"))
+	return conform.Matching(`.*`+regexp.QuoteMeta(text)+`\s*`, "its echo, "+conform.Quote("msg "+text+"\n"))
 }
 
 func echo(t *conform.ServerT) {
@@ -154,7 +154,7 @@ func echo(t *conform.ServerT) {
 		alice.Send("msg " + text)
 		line, ok := filled(alice, t.Timeout())
 		switch {
-		case ok && strings.HasSuffix(strings.TrimSpace(line), text):
+		case ok && echoed(text).Is(line):
 		case ok && t.Step() >= idFrom:
 			t.Fail(conform.WrongLine, "its echo to alice, "+conform.Quote("msg ID "+text+"\n"), "alice got %s", conform.Quote(line+"\n"))
 		case ok:

@@ -1,0 +1,49 @@
+package chat_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"testing"
+
+	"parley/internal/conform"
+)
+
+// No check blames threads or reads for an echo that the check echo accepts.
+func TestEchoInOtherWords(t *testing.T) {
+	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			fmt.Fprintf(conn, "The server has received: %s \n", lines.Text())
+		}
+		return true
+	})
+	for _, id := range []string{"echo", "second-echoed"} {
+		if r := runAlone(t, id, conform.Options{Address: address, Step: 11}); r.Status != conform.Passed {
+			t.Errorf("%s %s: %s", id, r.Status, r.Message)
+		}
+	}
+}
+
+// The prompt before a notice belongs to an earlier line, so it may be there or not.
+func TestNoticeAfterAPrompt(t *testing.T) {
+	var all sync.Map
+	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+		all.Store(conn, true)
+		fmt.Fprint(conn, "> ")
+		_, _ = io.Copy(io.Discard, conn)
+		all.Delete(conn)
+		for other := range all.Range {
+			fmt.Fprint(other.(net.Conn), "user7 has left\n")
+		}
+		return true
+	})
+	h := runAlone(t, "no-greeting", conform.Options{Address: address, Once: true}).Habit
+	for _, notice := range []string{"user8 has left", "> user8 has left"} {
+		if h == nil || h.Drop == nil || !h.Drop(notice) {
+			t.Errorf("%q is not overlooked", notice)
+		}
+	}
+}
