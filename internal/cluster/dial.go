@@ -69,10 +69,17 @@ type remote struct {
 
 // dialer gives up when its context ends. The library holds its lock while it connects or writes,
 // and then its requests ignore their contexts. So neither may take long (P-11, P-73).
-type dialer struct{ ctx context.Context } //nolint:containedctx // the library's interface has none
+type dialer struct {
+	ctx       context.Context //nolint:containedctx // the library's interface has none
+	closeLast func()          // nil before the first connection
+}
 
-// Dial tries the addresses of a host in random order.
-func (d dialer) Dial(network, address string) (net.Conn, error) {
+// Dial tries the addresses of a host in random order. It closes the previous connection, which the library
+// leaves open if its handshake has failed.
+func (d *dialer) Dial(network, address string) (net.Conn, error) {
+	if d.closeLast != nil {
+		d.closeLast()
+	}
 	host, port, _ := net.SplitHostPort(address) // the lookup refuses an empty host
 	ips, err := net.DefaultResolver.LookupIPAddr(d.ctx, host)
 	for _, i := range rand.Perm(len(ips)) {
@@ -82,7 +89,11 @@ func (d dialer) Dial(network, address string) (net.Conn, error) {
 			// After a close, the kernel must not deliver old messages behind those of the next connection (P-80).
 			_ = conn.(*net.TCPConn).SetLinger(0) // fails only if the connection has ended
 			// The library's Close waits behind all writes, so this limits the time to return the lease.
-			context.AfterFunc(d.ctx, func() { time.AfterFunc(farewell, func() { _ = conn.Close() }) })
+			stop := context.AfterFunc(d.ctx, func() { time.AfterFunc(farewell, func() { _ = conn.Close() }) })
+			d.closeLast = func() {
+				stop()
+				_ = conn.Close() // usually it is closed already
+			}
 			return impatient{conn}, nil
 		}
 	}
@@ -134,7 +145,7 @@ func (n *remote) connect(ctx context.Context) (err error) {
 	reported, broke := "", n.beginConnection() // of the library's goroutine for these handlers
 	opts := []nats.Option{
 		nats.Name("parley node " + n.opts.Node),
-		nats.SetCustomDialer(dialer{ctx}), nats.SkipHostLookup(), nats.Timeout(attempt),
+		nats.SetCustomDialer(&dialer{ctx: ctx}), nats.SkipHostLookup(), nats.Timeout(attempt),
 		// To ask the library for its state would need its lock.
 		nats.DisconnectErrHandler(func(*nats.Conn, error) {
 			n.broken.Store(true)
@@ -345,12 +356,18 @@ func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
 		ctx, release = n.hold(ctx, e.ID)
 		defer release()
 	}
+	mark := &n.marks[to]
+	next := mark.next.Load()
 	ack, err := n.js.PublishMsg(ctx, m, opts...)
 	if api, ok := errors.AsType[*jetstream.APIError](err); ok && isConflict(api.ErrorCode, e) {
 		return 0, ErrConflict
 	}
 	if err != nil {
+		mark.failures.Add(1)
 		return 0, err
+	}
+	if to == Messages && ack.Sequence < next && !ack.Duplicate { // a restart so short that nothing has failed
+		return 0, ErrLost
 	}
 	return ack.Sequence, nil
 }

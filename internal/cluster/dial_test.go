@@ -299,3 +299,20 @@ func TestGraceHasSeveralAttempts(t *testing.T) {
 		t.Errorf("attempts are up to %v apart", pause)
 	}
 }
+
+// The library leaves a connection open if its handshake fails, as at a proxy in front of an absent NATS.
+func TestDialerClosesItsLastConnection(t *testing.T) {
+	address, dialer := startNATS(t, "", 0).Addr().String(), cluster.NewDialer(t.Context())
+	first, err := dialer.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	second, err := dialer.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer second.Close()
+	if first.Close() == nil {
+		t.Error("the first one was still open")
+	}
+}

@@ -267,3 +267,29 @@ func (r *Room) ReconnectPause() time.Duration {
 func (r *Room) Known() uint64 { return r.remote().Known() }
 
 func (r *Room) AuditNames() { r.current().auditNames() }
+
+// shortened is a stream that claims to be empty, a number of times.
+type shortened struct {
+	jetstream.Stream
+	replicas, times int
+}
+
+func (s *shortened) Info(ctx context.Context, opts ...jetstream.StreamInfoOpt) (*jetstream.StreamInfo, error) {
+	info, err := s.Stream.Info(ctx, opts...)
+	if s.times--; err == nil && s.times >= 0 {
+		info.State.LastSeq, info.Config.Replicas = 0, s.replicas
+	}
+	return info, err
+}
+
+// Shorten makes the log of messages such a stream, on a connection that is not in use.
+func Shorten(conn NATS, replicas, times int) {
+	n := conn.(*remote)
+	n.streams[Messages] = &shortened{n.streams[Messages], replicas, times}
+}
+
+// HaveRead pretends that Follow has seen a message.
+func HaveRead(conn NATS, sequence uint64) { conn.(*remote).marks[Messages].raise(sequence + 1) }
+
+// NewDialer returns the dialer of one connection to NATS.
+func NewDialer(ctx context.Context) nats.CustomDialer { return &dialer{ctx: ctx} }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 	"golang.org/x/sync/singleflight"
@@ -14,7 +15,8 @@ import (
 // highWater is how far a log has been read.
 type highWater struct {
 	next      atomic.Uint64 // the sequence after the newest entry that any Follow has seen
-	verified  atomic.Uint64 // the library's number of reconnects at the last [remote.verifyOnce]
+	failures  atomic.Uint64 // of Append
+	verified  atomic.Uint64 // [remote.doubts] at the last [remote.verifyOnce]
 	verifying singleflight.Group
 }
 
@@ -24,33 +26,46 @@ func (w *highWater) raise(next uint64) {
 	}
 }
 
+// leaderLag is how long a leader may lack an entry that a replica has delivered.
+const leaderLag = time.Second
+
 // verify returns [ErrLost] if a log has been replaced, or would give its next entry a sequence below next.
 func (n *remote) verify(ctx context.Context, log Log, next uint64) error {
-	info, err := n.streams[log].Info(ctx)
-	if errors.Is(err, jetstream.ErrStreamNotFound) && n.conn.ConnectedClusterName() == "" { // else another server may have it
-		return errNoStream
+	for began := time.Now(); ; <-time.After(leaderLag / 20) {
+		info, err := n.streams[log].Info(ctx)
+		switch base := n.bases[log]; {
+		case errors.Is(err, jetstream.ErrStreamNotFound) && n.conn.ConnectedClusterName() == "": // else another server may have it
+			return errNoStream
+		case err != nil:
+			return err
+		case base != "" && base != info.Config.Metadata[baseField]:
+			return ErrLost
+		case info.State.LastSeq+1 >= next:
+			return nil
+		case info.Config.Replicas <= 1 || time.Since(began) > leaderLag:
+			return ErrLost
+		}
 	}
-	if err != nil {
-		return err
-	}
-	if base := n.bases[log]; info.State.LastSeq+1 < next || base != "" && base != info.Config.Metadata[baseField] {
-		return ErrLost
-	}
-	return nil
 }
 
-// verifyOnce verifies a log once after each reconnect. Otherwise new entries could take the sequences
+// doubts counts the signs that the server with a log may have restarted. It need not be the one that we are
+// connected to.
+func (n *remote) doubts(log Log) uint64 {
+	return n.conn.Stats().Reconnects + n.marks[log].failures.Load()
+}
+
+// verifyOnce verifies a log if there are new doubts. Otherwise new entries could take the sequences
 // of lost ones before Follow sees the gap, and it would skip them (P-11, X-2).
 func (n *remote) verifyOnce(ctx context.Context, log Log) error {
 	mark := &n.marks[log]
-	if n.conn.Stats().Reconnects == mark.verified.Load() {
+	if n.doubts(log) == mark.verified.Load() {
 		return nil
 	}
 	shared := mark.verifying.DoChan("", func() (any, error) {
-		reconnects := n.conn.Stats().Reconnects
+		doubts := n.doubts(log)
 		err := n.verify(context.WithoutCancel(ctx), log, mark.next.Load()) // it has the library's timeout
 		if err == nil {
-			mark.verified.Store(reconnects)
+			mark.verified.Store(doubts)
 		}
 		return nil, err
 	})

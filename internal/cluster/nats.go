@@ -49,8 +49,8 @@ type Extent struct {
 type NATS interface {
 	// Append adds an entry to a log and returns its sequence. The error is
 	// [ErrConflict] if the entry is guarded and the key has changed. Unless it is a deletion,
-	// the key may also just be changing. The error is [ErrLost] if a reconnect has led to a log
-	// that lacks what Follow has sent.
+	// the key may also just be changing. The error is [ErrLost] if the log turns out to
+	// lack what Follow has sent.
 	Append(ctx context.Context, to Log, e Entry) (sequence uint64, err error)
 	// Newest returns the newest entry with a key, or none. It may be out of date.
 	Newest(ctx context.Context, in Log, key string) (Entry, error)
