@@ -226,3 +226,11 @@ func TestRepeatSeesItsOwnMistake(t *testing.T) {
 		t.Error(r.Status, r.Message)
 	}
 }
+
+// Without the line end that a later check has found, the repeat would take the greeting for a prompt.
+func TestRepeatKnowsTheLineEnd(t *testing.T) {
+	address := serveFirst(t, "hello\r", func(string) string { return "cmderr command not supported\r" })
+	if h := run(t, address, greeting(), lineEnd()).Results[0].Habit; h == nil || h.First != 1 {
+		t.Errorf("the habit is %v", h)
+	}
+}

@@ -403,12 +403,14 @@ func (r *run) execute(c *Check, stream string) (result Result) {
 }
 
 // overlooked returns the habits found so far, in the order of the checks. It omits those of the check
-// except and of the checks that depend on it. They would hide its own mistake from a repeat.
+// except and of the checks that depend on it. They would hide its own mistake from a repeat. But it
+// needs their line end, to read any line.
 func (r *run) overlooked(except string) (all []Overlooked) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.checks {
-		if habit := r.results[c.ID].Habit; habit != nil && !r.dependsOn(c, except) {
+		habit := r.results[c.ID].Habit
+		if habit != nil && c.ID != except && (habit.Delimiter != 0 || !r.dependsOn(c, except)) {
 			all = append(all, Overlooked{c.ID, habit})
 		}
 	}

@@ -407,7 +407,9 @@ func withNotices(g conform.Greeting, notices []string) conform.Habit {
 	}
 	shapes := make(map[string]bool)
 	for _, notice := range notices {
-		shapes[shapeOf(g.WithoutPrompts(notice))] = true
+		if notice = g.WithoutPrompts(notice); !otherAnswer.MatchString(notice) { // a prompt has hidden it from bareNotices
+			shapes[shapeOf(notice)] = true
+		}
 	}
 	h.Drop = func(line string) bool { return shapes[shapeOf(g.WithoutPrompts(line))] }
 	h.First = keptLines(h, conform.Greeting{Text: g.Text[:strings.LastIndexByte(g.Text, '\n')+1]}) // without the prompt

@@ -73,7 +73,11 @@ var steps = []*conform.Check{
 			texts := []string{t.Text("first"), t.Text("second")}
 			alice.SendTogether("msg "+texts[0], "msg "+texts[1])
 			for i, text := range texts {
-				alice.Expect(echoed(text).Because(whyMerged(texts, i, 1)).IfMissing(whyDropped(t, alice, texts, i, 1)))
+				line := alice.Expect(echoed(text).Because(whyMerged(texts, i, 1)).IfMissing(whyDropped(t, alice, texts, i, 1)))
+				if i > 0 && strings.Contains(line, texts[0]) {
+					t.FailBecause("it repeats earlier lines: clear the buffer after each line", conform.WrongLine,
+						"an echo of the second line alone", "alice got %s", conform.Quote(line+"\n"))
+				}
 			}
 		},
 	},
@@ -141,8 +145,8 @@ func staysConnected(t *conform.ServerT) {
 	}
 }
 
-// echoed wants the echo of a public message: a line that ends with its text. The checks echo-with-id
-// and line-end cover what is before and after that.
+// echoed wants the echo of a public message: a line that ends with its text. Spaces may follow. The
+// check echo-with-id covers what comes before the text.
 func echoed(text string) conform.Want {
 	return conform.Matching(`.*`+regexp.QuoteMeta(text)+`\s*`, "its echo, "+conform.Quote("msg "+text+"\n"))
 }

@@ -36,14 +36,32 @@ func TestNoticeAfterAPrompt(t *testing.T) {
 		_, _ = io.Copy(io.Discard, conn)
 		all.Delete(conn)
 		for other := range all.Range {
-			fmt.Fprint(other.(net.Conn), "user7 has left\n")
+			fmt.Fprint(other.(net.Conn), "user7 has left\n> msg user7 \n")
 		}
 		return true
 	})
 	h := runAlone(t, "no-greeting", conform.Options{Address: address, Once: true}).Habit
 	for _, notice := range []string{"user8 has left", "> user8 has left"} {
 		if h == nil || h.Drop == nil || !h.Drop(notice) {
-			t.Errorf("%q is not overlooked", notice)
+			t.Fatalf("%q is not overlooked", notice)
 		}
+	}
+	if h.Drop("> msg user8 text1") {
+		t.Error("a message counts as a notice")
+	}
+}
+
+// Any words may come before an echo, but not the lines from a buffer that is never cleared.
+func TestEchoOfEarlierLines(t *testing.T) {
+	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+		all := ""
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			all += lines.Text()
+			fmt.Fprintln(conn, "Echo:", all)
+		}
+		return true
+	})
+	if r := runAlone(t, "echo-two-in-one-segment", conform.Options{Address: address, Step: 11}); r.Status != conform.Failed {
+		t.Error(r.Status, r.Message)
 	}
 }
