@@ -338,7 +338,8 @@ func (n *remote) Extent(ctx context.Context) (Extent, error) {
 }
 
 func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
-	if err := n.verifyOnce(ctx, to); err != nil {
+	asked, err := n.verifyOnce(ctx, to)
+	if err != nil {
 		return 0, err
 	}
 	m := nats.NewMsg(n.opts.subject(to, e.Key))
@@ -363,7 +364,9 @@ func (n *remote) Append(ctx context.Context, to Log, e Entry) (uint64, error) {
 		return 0, ErrConflict
 	}
 	if err != nil {
-		mark.failures.Add(1)
+		if !asked || !errors.Is(err, context.DeadlineExceeded) { // else the check may have used up its time, and so would the next
+			mark.failures.Add(1)
+		}
 		return 0, err
 	}
 	if to == Messages && ack.Sequence < next && !ack.Duplicate { // a restart so short that nothing has failed

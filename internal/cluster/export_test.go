@@ -293,3 +293,41 @@ func HaveRead(conn NATS, sequence uint64) { conn.(*remote).marks[Messages].raise
 
 // NewDialer returns the dialer of one connection to NATS.
 func NewDialer(ctx context.Context) nats.CustomDialer { return &dialer{ctx: ctx} }
+
+// pausedLeader gives its first answer late, and lacks its only entry then.
+type pausedLeader struct {
+	jetstream.Stream
+	answers uint64
+}
+
+func (s *pausedLeader) Info(context.Context, ...jetstream.StreamInfoOpt) (*jetstream.StreamInfo, error) {
+	if s.answers++; s.answers == 1 {
+		<-time.After(attempt)
+	}
+	return &jetstream.StreamInfo{Config: jetstream.StreamConfig{Replicas: 3}, State: jetstream.StreamState{LastSeq: s.answers - 1}}, nil
+}
+
+func VerifyPausedLeader(ctx context.Context) error {
+	return (&remote{streams: [2]jetstream.Stream{Messages: new(pausedLeader)}}).verify(ctx, Messages, 2)
+}
+
+// lateOnce lets one write time out.
+type lateOnce struct {
+	jetstream.JetStream
+	then func()
+}
+
+func (l lateOnce) PublishMsg(context.Context, *nats.Msg, ...jetstream.PublishOpt) (*jetstream.PubAck, error) {
+	l.then()
+	return nil, context.DeadlineExceeded
+}
+
+// FailNextWrite lets the next write time out, and calls then at that moment. The connection must not be in use.
+func FailNextWrite(conn NATS, then func()) {
+	n := conn.(*remote)
+	js := n.js
+	n.js = lateOnce{js, func() {
+		n.js = js
+		then()
+	}}
+}

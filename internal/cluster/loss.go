@@ -26,12 +26,13 @@ func (w *highWater) raise(next uint64) {
 	}
 }
 
-// leaderLag is how long a leader may lack an entry that a replica has delivered.
-const leaderLag = time.Second
+// A leader may lack an entry that a replica has delivered, for this many looks. They are counted, because
+// the wait for a paused leader's first answer would use up a deadline.
+const lagLooks, lookPause = 20, 50 * time.Millisecond
 
 // verify returns [ErrLost] if a log has been replaced, or would give its next entry a sequence below next.
 func (n *remote) verify(ctx context.Context, log Log, next uint64) error {
-	for began := time.Now(); ; <-time.After(leaderLag / 20) {
+	for looks := 1; ; looks++ {
 		info, err := n.streams[log].Info(ctx)
 		switch base := n.bases[log]; {
 		case errors.Is(err, jetstream.ErrStreamNotFound) && n.conn.ConnectedClusterName() == "": // else another server may have it
@@ -42,9 +43,10 @@ func (n *remote) verify(ctx context.Context, log Log, next uint64) error {
 			return ErrLost
 		case info.State.LastSeq+1 >= next:
 			return nil
-		case info.Config.Replicas <= 1 || time.Since(began) > leaderLag:
+		case info.Config.Replicas <= 1 || looks > lagLooks:
 			return ErrLost
 		}
+		<-time.After(lookPause)
 	}
 }
 
@@ -55,11 +57,11 @@ func (n *remote) doubts(log Log) uint64 {
 }
 
 // verifyOnce verifies a log if there are new doubts. Otherwise new entries could take the sequences
-// of lost ones before Follow sees the gap, and it would skip them (P-11, X-2).
-func (n *remote) verifyOnce(ctx context.Context, log Log) error {
+// of lost ones before Follow sees the gap, and it would skip them (P-11, X-2). It reports whether it had to ask.
+func (n *remote) verifyOnce(ctx context.Context, log Log) (asked bool, err error) {
 	mark := &n.marks[log]
 	if n.doubts(log) == mark.verified.Load() {
-		return nil
+		return false, nil
 	}
 	shared := mark.verifying.DoChan("", func() (any, error) {
 		doubts := n.doubts(log)
@@ -71,8 +73,8 @@ func (n *remote) verifyOnce(ctx context.Context, log Log) error {
 	})
 	select {
 	case result := <-shared:
-		return result.Err
+		return true, result.Err
 	case <-ctx.Done():
-		return ctx.Err()
+		return true, ctx.Err()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 
 	"parley/internal/cluster"
 )
@@ -55,5 +56,30 @@ func TestSequenceThatComesTwice(t *testing.T) {
 	cluster.HaveRead(conn, 2)
 	if _, err := conn.Append(t.Context(), cluster.Messages, cluster.Entry{ID: "two"}); !errors.Is(err, cluster.ErrLost) {
 		t.Errorf("a second message 2: %v", err)
+	}
+}
+
+// A leader that has paused answers late, and is behind at that moment. Its time to catch up begins only then.
+func TestPausedLeaderMayCatchUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if err := cluster.VerifyPausedLeader(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// On a slow link, a check leaves too little of the attempt for the write. If that led to another check,
+// no write would ever succeed.
+func TestCheckIsNoReasonForTheNextOne(t *testing.T) {
+	conn := dialAfterOne(t)
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, _ = conn.Append(over, cluster.Messages, cluster.Entry{})
+	cluster.FailNextWrite(conn, func() { cluster.Shorten(conn, 1, 1) }) // a second check would see a loss
+	if _, err := conn.Append(t.Context(), cluster.Messages, cluster.Entry{}); !errors.Is(err, context.DeadlineExceeded) {
+		t.Fatal(err)
+	}
+	if _, err := conn.Append(t.Context(), cluster.Messages, cluster.Entry{}); err != nil {
+		t.Error(err)
 	}
 }
