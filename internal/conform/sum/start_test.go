@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,30 +75,26 @@ func TestGreetingOfASlowStart(t *testing.T) {
 
 // A greeting is overlooked even if the server has no threads, or no loop.
 func TestGreetingOfOneClientAtATime(t *testing.T) {
-	for _, clients := range []int{1, 2} {
+	for _, stopsListening := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			backlog := make(chan net.Conn, 2)
-			go func() {
-				for i := range 2 {
-					conn := <-backlog
-					if i < clients {
-						io.WriteString(conn, "Welcome\n")
-						io.Copy(io.Discard, conn)
-					}
-					conn.Close()
-				}
-			}()
+			clients := 0
 			dial := func(context.Context, string) (net.Conn, error) {
+				if clients++; clients > 1 && stopsListening {
+					return nil, syscall.ECONNREFUSED
+				}
 				here, there := net.Pipe()
-				backlog <- there
+				go io.Copy(io.Discard, there)
+				if clients == 1 {
+					go io.WriteString(there, "Welcome\n")
+				}
 				return here, nil
 			}
 			report, err := conform.Run(t.Context(), conform.SumServer, sum.ServerChecks()[:1], conform.Options{Dial: dial, Once: true})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r := report.Results[0]; r.Status != conform.Failed || r.Habit == nil {
-				t.Errorf("with %d clients, %s %s, with the habit %v", clients, r.Check.ID, r.Status, r.Habit)
+			if r := report.Results[0]; r.Kind != conform.ExtraLine || r.Habit == nil {
+				t.Errorf("%s %s: %s, with the habit %v", r.Check.ID, r.Status, r.Message, r.Habit)
 			}
 		})
 	}
