@@ -156,6 +156,6 @@ func (m *menu) joke(ctx context.Context, _ []string) error {
 
 // quit discards the rest of a paste, because the shell would run it.
 func (m *menu) quit(ctx context.Context, _ []string) error {
-	m.passOver(ctx)
+	m.passOver(ctx, burstGap)
 	return errQuit
 }

@@ -136,7 +136,7 @@ func (m *menu) loop(ctx context.Context) error {
 		}
 		if why, ok := errors.AsType[unwanted](err); ok {
 			m.screen.say("%s", why)
-			m.passOver(ctx)
+			m.passOver(ctx, burstGap)
 			err = nil
 		}
 		if err := cmp.Or(err, ctx.Err(), m.screen.failure()); err != nil {
@@ -167,14 +167,14 @@ func (m *menu) choose(ctx context.Context, choice string) error {
 	n, _ := strconv.Atoi(choice) // 0 if it is not a number
 	if n < 1 || n > len(actions) {
 		m.screen.say(`There is no action "%s".`, proto.Visible(choice[:min(len(choice), 40)]))
-		m.passOver(ctx)
+		m.passOver(ctx, burstGap)
 		return nil
 	}
 	a := actions[n-1]
 	if !a.fits(m.state()) {
 		m.screen.say("%d (%s) is not possible now: %s first.", n, a.title, m.missing(a))
 		if len(a.prompts) > 0 { // its texts may follow already
-			m.passOver(ctx)
+			m.passOver(ctx, burstGap)
 		}
 		return nil
 	}
@@ -209,10 +209,11 @@ func (m *menu) ask(ctx context.Context, prompt string) (string, error) {
 }
 
 // askFor asks for all texts of an action before it starts. It rejects them if more lines
-// arrive together with the last one.
+// arrive together with the last one. If two texts arrive together, they may begin a paste that stalls.
 func (m *menu) askFor(ctx context.Context, prompts []string) ([]string, error) {
-	texts := make([]string, len(prompts))
+	texts, gap := make([]string, len(prompts)), burstGap
 	for i, prompt := range prompts {
+		asked := time.Now()
 		var err error
 		if texts[i], err = m.ask(ctx, prompt); err != nil {
 			return nil, err
@@ -220,20 +221,23 @@ func (m *menu) askFor(ctx context.Context, prompts []string) ([]string, error) {
 		if m.opts.Discard != nil && strings.ContainsRune(texts[i], escape) {
 			return nil, errKeys
 		}
+		if i > 0 && time.Since(asked) < burstGap {
+			gap = burstStall
+		}
 	}
-	if len(prompts) > 0 && m.passOver(ctx) > 0 {
+	if len(prompts) > 0 && m.passOver(ctx, gap) > 0 {
 		return nil, errPasted
 	}
 	return texts, nil
 }
 
 // passOver discards input that a terminal sends together with the previous line, also an
-// incomplete line. It returns the number of complete lines.
-func (m *menu) passOver(ctx context.Context) (lines int) {
+// incomplete line. It returns the number of complete lines. The first may take as long as gap.
+func (m *menu) passOver(ctx context.Context, gap time.Duration) (lines int) {
 	if m.opts.Discard == nil {
 		return 0
 	}
-	lines = m.keys.burst(ctx, &m.opts)
+	lines = m.keys.burst(ctx, &m.opts, gap)
 	m.opts.Discard()
 	return lines
 }

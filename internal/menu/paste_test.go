@@ -99,6 +99,7 @@ func TestPaste(t *testing.T) {
 		"several choices":  {hello + "> joke\n< joke ha\n> joke\n< joke ho\n", []string{"1\n8\n8\n"}, "ho"},
 		"without a text":   {hello + "> joke\n< joke ha\n", []string{"2\n1\n", "8\n"}, "ha"},
 		"private, in time": {hello + "> login bob\n< loginok\n> privmsg eve hi\n< msgok 1\n", []string{"1\n", "3\nbob\n", "5\neve\nhi\n"}, "Sent to eve."},
+		"private, stalled": {hello + "> login bob\n< loginok\n", []string{"1\n", "3\nbob\n", "5\n", "one\ntwo\n" + stall + "9\n"}, "Not sent: several lines"},
 		"too long":         {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", strings.Repeat("x", 20_000) + "\n9\n", "8\n"}, "too long"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -71,9 +71,9 @@ const (
 )
 
 // burst discards lines while they arrive faster than a person types. It returns their number.
-func (k *keyboard) burst(ctx context.Context, opts *Options) (lines int) {
+func (k *keyboard) burst(ctx context.Context, opts *Options, first time.Duration) (lines int) {
 	_, before := opts.Keys()
-	for gap := burstGap; ; gap = burstStall {
+	for gap := first; ; gap = burstStall {
 		select {
 		case e := <-k.next():
 			if e.err != nil && !errors.Is(e.err, errTooLong) {
