@@ -19,11 +19,16 @@ const logHeader = 32
 
 var errLogInUse = errors.New("somebody still uses the log of changes")
 
+// querier is a [sql.DB] or a [sql.Conn].
+type querier interface {
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
 // checkpoint copies the log into the file, in one of SQLite's modes. It returns errLogInUse unless
 // it has copied all: other programs may still read older pages of the file.
-func checkpoint(db *sql.DB, mode string) error {
+func checkpoint(db querier, mode string) error {
 	var busy, pages, copied int
-	err := db.QueryRow("PRAGMA wal_checkpoint("+mode+")").Scan(&busy, &pages, &copied)
+	err := db.QueryRowContext(context.Background(), "PRAGMA wal_checkpoint("+mode+")").Scan(&busy, &pages, &copied)
 	if err == nil && (busy != 0 || copied != pages) {
 		return errLogInUse
 	}
@@ -103,7 +108,20 @@ func (f *file) uncopied() int {
 }
 
 // emptyLog copies and empties the log. The file is locked for as long as that takes.
-func (f *file) emptyLog() error { return checkpoint(f.write, "TRUNCATE") }
+func (f *file) emptyLog() error { return f.restartLog("TRUNCATE") }
+
+// restartLog is a checkpoint in one of the modes that give up the log's pages.
+func (f *file) restartLog(mode string) error {
+	conn, err := f.write.Conn(context.Background())
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if err := f.checkCopies(); err != nil {
+		return err
+	}
+	return checkpoint(conn, mode)
+}
 
 // shrinkLog copies the log, and frees up to logLimit bytes of it. It locks the file only briefly.
 func (f *file) shrinkLog() (empty bool, err error) {
@@ -128,7 +146,7 @@ func (f *file) truncateLog(size int64) error {
 		_, err := f.write.Exec(fmt.Sprint("PRAGMA journal_size_limit = ", size))
 		return err
 	}
-	err := errors.Join(limit(size), checkpoint(f.write, "RESTART"))
+	err := errors.Join(limit(size), f.restartLog("RESTART"))
 	if err == nil {
 		_, err = f.write.Exec(fmt.Sprint("PRAGMA application_id = ", applicationID)) // a commit that changes nothing
 		f.followed.Store(false)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // syncData waits until the data of a file is on disk, without its times.
@@ -17,6 +19,17 @@ func syncData(f *os.File) error {
 			return os.NewSyscallError("fdatasync", err)
 		}
 	}
+}
+
+// writeError returns why the system has failed to write a part of a file, once for each descriptor. It
+// does not wait for the disk. An overlay reports nothing this way, and a sandbox may forbid the call.
+func writeError(f *os.File) error {
+	const behindTheEnd = 1 << 43 // no page is there to wait for, and the error belongs to the whole file
+	err := unix.SyncFileRange(int(f.Fd()), behindTheEnd, 1, unix.SYNC_FILE_RANGE_WAIT_AFTER)
+	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EINTR) {
+		return nil
+	}
+	return os.NewSyscallError("sync_file_range", err)
 }
 
 // allocate reserves room for n bytes of a file from an offset, and keeps its size. Only a lack of room

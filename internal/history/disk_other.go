@@ -7,6 +7,9 @@ import "os"
 // syncData waits until a file is on disk.
 func syncData(f *os.File) error { return f.Sync() }
 
+// writeError knows failed writes only on Linux.
+func writeError(*os.File) error { return nil }
+
 // allocate reserves room only on Linux.
 func allocate(*os.File, int64, int64) error { return nil }
 

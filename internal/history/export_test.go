@@ -110,7 +110,7 @@ var CheckName = checkName
 func (l *Log) LogFile() *os.File { return l.file.log }
 
 // CloseFile closes a file that Close has left to the end of the program.
-func (l *Log) CloseFile() { _ = l.file.close() }
+func (l *Log) CloseFile() { l.file.exit() }
 
 // LockFile is the server's own descriptor of the file.
 func (l *Log) LockFile() *os.File { return l.lock.file }
@@ -131,3 +131,18 @@ func (l *Log) Parts() int {
 func CopyTo(ctx context.Context, name string, to io.Writer) error {
 	return readOnly(name, func(f *file) error { return f.copyTo(ctx, to) })
 }
+
+// ChangeAfter is an operator's command that makes its first change after an event. exit is the end of its program.
+func ChangeAfter(name string, event func()) (exit func(), err error) {
+	err = readWrite(name, func(f *file) error {
+		exit = f.exit
+		event()
+		return f.change("UPDATE state SET erasures = erasures + 1")
+	})
+	return exit, err
+}
+
+func (f *file) exit() { _, _, _ = f.log.Close(), f.read.Close(), f.write.Close() }
+
+// ShrinkLog is what a server does with a large log of changes.
+func (l *Log) ShrinkLog() { _, _ = l.file.shrinkLog() }

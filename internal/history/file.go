@@ -58,6 +58,8 @@ type file struct {
 	log   *os.File // SQLite's log of changes
 	write *sql.DB  // one connection
 	read  *sql.DB
+	// witness is a descriptor of the file for [file.checkCopies], or nil. It is not SQLite's.
+	witness *os.File
 	// present reports whether the name still belongs to this file.
 	present func() error
 	// failedAt is how many parts the index had when mergeShare last failed, or 0. It belongs to the
@@ -68,7 +70,7 @@ type file struct {
 	hurry atomic.Bool   // changes do not wait for other programs, nor for a disk that hangs
 	// followed says that the file has moved, and that its log has had nothing of ours since.
 	followed atomic.Bool
-	// unsynced is why the disk may lack a part of the log, or nil; see sync.
+	// unsynced is why the disk may lack a part of the log or of its copy, or nil; see sync.
 	unsynced atomic.Value
 	syncing  sync.Mutex // the system reports a failure to only one caller
 	// asking is full while somebody asks the disk for an answer.
@@ -164,7 +166,23 @@ func (f *file) prepare() error {
 func (f *file) sync() error {
 	f.syncing.Lock()
 	defer f.syncing.Unlock()
-	if err := syncData(f.log); err != nil {
+	return f.failForGood(syncData(f.log))
+}
+
+// checkCopies returns an error if the disk may lack pages that were copied from the log. They would
+// be lost when SQLite starts the log again, so call it before that, and hold the connection that writes.
+//
+// SQLite does not sync a copy that a reader holds back, and never repeats it. Only the next start does.
+func (f *file) checkCopies() error {
+	if f.witness == nil {
+		return f.syncError()
+	}
+	return f.failForGood(writeError(f.witness))
+}
+
+// failForGood records a failure of the disk, if err is one. It returns [file.syncError].
+func (f *file) failForGood(err error) error {
+	if err != nil {
 		f.unsynced.Store(fmt.Errorf("%w: repair the disk, and start the server again", err))
 	}
 	return f.syncError()
@@ -267,7 +285,7 @@ func (f *file) try(do func(*sql.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	if err = cmp.Or(f.syncError(), f.checkLog()); err == nil { // first, because do would fail with a vague error
+	if err = cmp.Or(f.checkCopies(), f.checkLog()); err == nil { // first, because do would fail with a vague error
 		err = cmp.Or(do(tx), f.checkLog())
 	}
 	if err == nil {
@@ -301,7 +319,11 @@ func hasCode(err error, code int) bool {
 	return ok && e.Code()&0xff == code
 }
 
+// close closes the file, unless SQLite would delete a log that is still needed. Then the end of the program does.
 func (f *file) close() error {
+	if err := f.checkCopies(); err != nil {
+		return err
+	}
 	_ = f.log.Close()                                   // nothing was written, or it was never opened
 	return errors.Join(f.read.Close(), f.write.Close()) // the last one takes the log of changes into the file
 }

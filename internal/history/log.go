@@ -147,7 +147,7 @@ func (l *Log) open() (err error) {
 		l.lock.release()
 		return err
 	}
-	l.archive, l.file.data, l.file.retry = l.file, l.lock.file, l.opts.retry
+	l.archive, l.file.data, l.file.witness, l.file.retry = l.file, l.lock.file, l.lock.file, l.opts.retry
 	for _, step := range []func() error{l.file.lockLog, l.file.check, l.load, l.watch} {
 		if err := step(); err != nil {
 			_ = l.file.close() // the first error says more

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 	"time"
 
 	"parley/proto"
@@ -210,7 +211,12 @@ func readWrite(name string, do func(*file) error) error {
 	if err != nil {
 		return err
 	}
-	first, err := os.Stat(name)
+	witness, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would block
+	if err != nil {
+		return err
+	}
+	defer witness.Close() // after SQLite; see [lock]
+	first, err := witness.Stat()
 	if err != nil {
 		return err
 	}
@@ -223,8 +229,12 @@ func readWrite(name string, do func(*file) error) error {
 	if err != nil {
 		return err
 	}
+	f.witness = witness
 	if err = do(f); f.present() != nil {
 		err = errors.Join(errMoved, f.emptyLog()) // see [Log.secureLog]
 	}
-	return errors.Join(err, f.close())
+	if closing := f.close(); !errors.Is(err, closing) { // both report a failed disk
+		err = errors.Join(err, closing)
+	}
+	return err
 }
