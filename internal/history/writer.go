@@ -113,6 +113,9 @@ func (l *Log) retry() {
 		return
 	}
 	err := l.present()
+	if err == nil && errors.Is(failure, errNoRoom) {
+		l.file.yieldRoom()
+	}
 	if err == nil {
 		err = l.storeGap()
 	}
