@@ -53,6 +53,7 @@ need npm npm                # installs the checks
 need chromium chromium      # shows the page
 need openssl openssl        # creates certificates
 need pebble pebble          # issues certificates by ACME
+PATH=$PATH:/usr/sbin need mkfs.ext4 e2fsprogs # makes a disk that fails
 need ip iproute2            # partitions clusters
 need bwrap bubblewrap       # protects the machine from submissions
 need python3 python3        # runs the submissions of a page
