@@ -107,12 +107,8 @@ func (h *History) Record(first proto.Stamp, wire []byte, n int) {
 
 // expire drops messages from memory that the archive may have dropped. The lock is held.
 func (h *History) expire() {
-	if h.MaxAge == 0 {
-		return
-	}
-	old := formatTime(h.now().Add(-h.MaxAge).UnixMilli())
-	for len(h.memory.batches) > 0 && h.memory.batches[0].time < old {
-		h.memory.drop()
+	if h.MaxAge != 0 {
+		h.memory.dropBefore(h.now().Add(-h.MaxAge))
 	}
 }
 

@@ -85,6 +85,14 @@ func (m *memory) drop() {
 	m.batches = m.batches[1:]
 }
 
+// dropBefore drops the oldest batches up to one that is queued, or not older than t.
+func (m *memory) dropBefore(t time.Time) {
+	old := formatTime(t.UnixMilli())
+	for len(m.batches) > 0 && m.batches[0].place != queued && m.batches[0].time < old {
+		m.drop()
+	}
+}
+
 // release accounts for a batch that is dropped.
 func (m *memory) release(b *batch) {
 	if b.place == nowhere {

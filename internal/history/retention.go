@@ -59,6 +59,7 @@ const (
 // prune removes the messages that are not to be kept. The writer must not do that: to find them,
 // SQLite may have to count all others.
 func (l *Log) prune() {
+	l.pruneMemory()
 	for l.opts.Retention != (Retention{}) && l.present() == nil {
 		upTo, err := l.expired()
 		if err == nil && upTo.Valid {
@@ -71,6 +72,15 @@ func (l *Log) prune() {
 		if err != nil || !upTo.Valid || l.opts.Retention.For == 0 {
 			return
 		}
+	}
+}
+
+// pruneMemory drops the messages that are too old. The file knows nothing of those that it could not store.
+func (l *Log) pruneMemory() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if age := l.opts.Retention.For; age > 0 {
+		l.memory.dropBefore(l.now().Add(-age))
 	}
 }
 

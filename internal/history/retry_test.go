@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"parley/internal/history"
+	"parley/proto"
 )
 
 // When a file that could not be written works again, the server notices it although nobody
@@ -104,4 +105,22 @@ func TestStillFailsAfterARestart(t *testing.T) {
 	if h.Disk().Err == nil {
 		t.Error("it seems to work")
 	}
+}
+
+// Retention finds such a message only in memory.
+func TestRetentionOfWhatWasNotStored(t *testing.T) {
+	file := newFile(t)
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{File: file, Retention: history.Retention{For: time.Hour}})
+		synctest.Wait() // for the removal at the start
+		m.h.Hurry(true)
+		m.say("old").Stored()
+		m.now = m.now.Add(2 * time.Hour)
+		m.say("young").Stored()
+		m.h.Hurry(false)
+		<-time.After(2 * history.PruneEvery)
+		if _, lines := m.page(proto.Page{N: 10}); texts(lines) != "young" {
+			t.Errorf("got %q", lines)
+		}
+	})
 }
