@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"parley/internal/conform"
 	"parley/proto"
@@ -67,7 +68,7 @@ func speaksSecond(t *conform.ServerT) {
 	if first.Text == "" {
 		return
 	}
-	habit := withPromptLine(t, alice, first)
+	habit := withPromptLines(t, alice, first)
 	var second conform.Greeting // stays empty if the server has no threads, or no loop
 	t.Manages(func() { second = t.Dial("bob").Greeting() })
 	if second.Text == "" || first.IsLike(second) {
@@ -76,23 +77,31 @@ func speaksSecond(t *conform.ServerT) {
 	t.Fail(conform.ExtraLine, "nothing to alice before her first request", "alice got %s", conform.Quote(first.Text))
 }
 
-// withPromptLine returns the habit of p's greeting. If its last line comes again after an answer, that line is
-// a prompt, and the habit covers it everywhere.
-func withPromptLine(t *conform.ServerT, p *conform.Peer, g conform.Greeting) conform.Habit {
-	h, lines := g.Habit(), slices.Collect(strings.Lines(g.Text))
-	prompt, whole := strings.CutSuffix(lines[len(lines)-1], "\n")
-	if !whole || strings.TrimSpace(prompt) == "" { // sum-line-end covers empty lines
+// withPromptLines returns the habit of p's greeting. If words follow an answer too, they are a prompt, and
+// the habit covers them everywhere.
+func withPromptLines(t *conform.ServerT, p *conform.Peer, g conform.Greeting) conform.Habit {
+	h := g.Habit()
+	if !strings.HasSuffix(g.Text, "\n") {
 		return h
 	}
 	t.Note("That may be a prompt, so alice sends a request.")
 	p.TrySend("1+1\n")
-	if answer, ok := p.Line(t.Timeout()); !ok || answer == prompt {
+	answer, ok := p.Line(t.Timeout())
+	if !ok || strings.Contains("\n"+g.Text, "\n"+answer+"\n") {
 		return h
 	}
-	if next, _ := p.Line(t.Timeout() / 3); next == prompt {
-		h.Says += ", and each line " + conform.Quote(prompt+"\n")
-		h.Drop = func(line string) bool { return line == prompt }
-		h.First = len(slices.DeleteFunc(lines, func(line string) bool { return line == prompt+"\n" }))
+	next, ok := p.Line(t.Timeout() / 3)
+	if !ok {
+		return h
+	}
+	prompt := slices.DeleteFunc(append([]string{next}, strings.Split(p.Greeting().Text, "\n")...), func(line string) bool {
+		// Other checks cover empty lines and further answers.
+		return line == answer || !strings.ContainsFunc(line, unicode.IsLetter) || strings.HasPrefix(strings.ToLower(line), "error")
+	})
+	if len(prompt) > 0 {
+		h.Says += ", and each line of " + conform.Quote(strings.Join(prompt, "\n")+"\n")
+		h.Drop = func(line string) bool { return slices.Contains(prompt, line) }
+		h.First = len(slices.DeleteFunc(strings.Split(strings.TrimSuffix(g.Text, "\n"), "\n"), h.Drop))
 	}
 	return h
 }

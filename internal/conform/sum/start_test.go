@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -137,13 +138,22 @@ func TestLateSecondNewline(t *testing.T) {
 
 // A prompt that is a whole line looks like a greeting at first.
 func TestPromptThatIsALine(t *testing.T) {
+	for _, prompt := range []string{"Enter a sum:\n", "Enter another sum:\n", "Or quit.\nEnter a sum:\n"} {
+		afterGreeting(t, prompt, conform.Passed)
+	}
+	afterGreeting(t, "\nEnter a sum:\n", conform.Failed)
+}
+
+// afterGreeting expects a result of sum-line-end for a server that greets, and sends a prompt after each answer.
+func afterGreeting(t *testing.T, prompt string, want conform.Status) {
+	t.Helper()
 	dial := func(context.Context, string) (net.Conn, error) {
 		here, there := net.Pipe()
 		go func() {
 			defer there.Close()
 			io.WriteString(there, "Welcome\nEnter a sum:\n")
 			for requests := bufio.NewScanner(there); requests.Scan(); {
-				io.WriteString(there, "5\nEnter a sum:\n")
+				io.WriteString(there, "5\n"+prompt)
 			}
 		}()
 		return here, nil
@@ -154,8 +164,10 @@ func TestPromptThatIsALine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if first, second := report.Results[0], report.Results[1]; first.Status != conform.Failed || second.Status != conform.Passed {
-			t.Errorf("%s %s, %s %s: %s", first.Check.ID, first.Status, second.Check.ID, second.Status, second.Message)
+		if first, second := report.Results[0], report.Results[1]; first.Status != conform.Failed || second.Status != want {
+			t.Errorf("%q: %s %s, %s %s: %s", prompt, first.Check.ID, first.Status, second.Check.ID, second.Status, second.Message)
+		} else if h := first.Habit; h.Drop == nil || slices.ContainsFunc(strings.Split(prompt, "\n"), func(line string) bool { return h.Drop(line) != (line != "") }) {
+			t.Errorf("%q is not overlooked", prompt)
 		}
 	})
 }
