@@ -89,7 +89,7 @@ func (g Greeting) Habit() Habit {
 	}
 	if g.prompt != "" {
 		says = append(says, fmt.Sprintf("the prompt %s before a line", Quote(g.prompt)))
-		h.Read = func(line string) string { return strings.TrimPrefix(line, g.prompt) }
+		h.Read = g.WithoutPrompts
 	}
 	h.Says = cmp.Or(strings.Join(says, ", and "), "a greeting that looks like a message")
 	return h

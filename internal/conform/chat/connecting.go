@@ -375,52 +375,6 @@ func reaches(t *conform.ServerT, alice, bob *conform.Peer) bool {
 // no longer a coincidence.
 const noticeRounds = 5
 
-// shapeOf returns a notice without given names and those of the checker, which all have a digit.
-func shapeOf(line string) string {
-	return strings.Join(slices.DeleteFunc(strings.Fields(line), func(word string) bool { return strings.ContainsAny(word, "0123456789") }), " ")
-}
-
-// bareNotices returns the lines that alice, who has sent nothing, gets while others come or go. They
-// are no messages, so other checks would take them for answers. joined is what she has
-// read since bob connected.
-func bareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) []string {
-	if t.Step() < forwardFrom {
-		return nil
-	}
-	t.Note("A third client connects and leaves.")
-	t.Dial("carol").Leave()
-	text := joined + alice.Greeting().Text
-	alice.Ignore()
-	bob.Ignore()
-	return slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool {
-		return !strings.HasSuffix(line, "\n") || strings.TrimSpace(line) == "" || otherAnswer.MatchString(line) // other checks need those
-	})
-}
-
-// withNotices returns the habit of a greeting, which may be empty, and of lines that differ from
-// the notices only in names.
-func withNotices(g conform.Greeting, notices []string) conform.Habit {
-	const says = "the notices about other clients"
-	h := g.Habit()
-	if h.Says += ", and " + says; g.Text == "" {
-		h.Says = says
-	}
-	shapes := make(map[string]bool)
-	for _, notice := range notices {
-		if notice = g.WithoutPrompts(notice); !otherAnswer.MatchString(notice) { // a prompt has hidden it from bareNotices
-			shapes[shapeOf(notice)] = true
-		}
-	}
-	h.Drop = func(line string) bool { return shapes[shapeOf(g.WithoutPrompts(line))] }
-	h.First = keptLines(h, conform.Greeting{Text: g.Text[:strings.LastIndexByte(g.Text, '\n')+1]}) // without the prompt
-	return h
-}
-
-// keptLines counts the lines of a greeting that are no notices.
-func keptLines(h conform.Habit, g conform.Greeting) int {
-	return len(slices.DeleteFunc(slices.Collect(strings.Lines(g.Text)), h.Drop))
-}
-
 func noNotices(t *conform.ServerT) {
 	alice := t.Connect("alice")
 	t.Note("A client connects and sends nothing. If alice gets a message at that moment %d times, it does not come from other clients.", noticeRounds)

@@ -41,3 +41,15 @@ func TestAnswerWithAColonIsNoMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestNoticesInOtherWords(t *testing.T) {
+	h := withNotices(conform.Greeting{}, []string{"k3Xa has joined\n", "2 users online\n", "Users online: 2\n", "Online: 2\n"})
+	for line, want := range map[string]bool{
+		"QwEr has joined": true, "1 user online": true, "Users online: 3": true,
+		"msgok 2": false, "Welcome user2": false, "msg has joined": false, "Users user1 user2": false, "user1: has anybody joined": false,
+	} {
+		if h.Drop(line) != want {
+			t.Errorf("%q is a notice: %v", line, !want)
+		}
+	}
+}

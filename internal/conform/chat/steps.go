@@ -67,10 +67,10 @@ var steps = []*conform.Check{
 	{
 		ID: "echo-two-in-one-segment", Rule: proto.P6, Step: echoFrom, Until: forwardFrom - 1, Points: 1,
 		Title: "Two lines in one segment get two echoes",
-		Hint:  "The program drops the data after the first newline, or takes it for a part of the first line.",
+		Hint:  "The program drops the data after the first newline, or takes it for a part of the first line. Or it does not clear its buffer.",
 		TestServer: func(t *conform.ServerT) {
 			alice := t.Dial("alice")
-			texts := []string{t.Text("first"), t.Text("second")}
+			texts := []string{t.Text("the first line"), t.Text("second")} // a shorter line shows a buffer that is not cleared
 			alice.SendTogether("msg "+texts[0], "msg "+texts[1])
 			for i, text := range texts {
 				line := alice.Expect(echoed(text).Because(whyMerged(texts, i, 1)).IfMissing(whyDropped(t, alice, texts, i, 1)))
@@ -159,6 +159,10 @@ func echo(t *conform.ServerT) {
 		line, ok := filled(alice, t.Timeout())
 		switch {
 		case ok && echoed(text).Is(line):
+			if next, more := filled(alice, conform.Silence); more {
+				overlookMore(t, alice, line, next)
+				failTrailer(t, alice, secondLine, line, next)
+			}
 		case ok && t.Step() >= idFrom:
 			t.Fail(conform.WrongLine, "its echo to alice, "+conform.Quote("msg ID "+text+"\n"), "alice got %s", conform.Quote(line+"\n"))
 		case ok:

@@ -49,6 +49,61 @@ func TestNoticeAfterAPrompt(t *testing.T) {
 	if h.Drop("> msg user8 text1") {
 		t.Error("a message counts as a notice")
 	}
+	if line := h.Read("> > msg user8 text1"); line != "msg user8 text1" { // a server may show the prompt again after each message
+		t.Errorf("two prompts become %q", line)
+	}
+}
+
+// If only notices have an empty line, line-end sees none. Otherwise that check must still see it.
+func TestNoticeWithAnEmptyLine(t *testing.T) {
+	for end, want := range map[string]bool{"\n": true, "\n\n": false} {
+		var all sync.Map
+		address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+			tell := func(text string) {
+				for other := range all.Range {
+					if other != conn {
+						fmt.Fprint(other.(net.Conn), text)
+					}
+				}
+			}
+			all.Store(conn, true)
+			tell("user7 has joined\n\n")
+			for lines := bufio.NewScanner(conn); lines.Scan(); {
+				tell("msg user7 " + lines.Text() + end)
+			}
+			return true
+		})
+		if h := runAlone(t, "no-greeting", conform.Options{Address: address, Once: true}).Habit; h == nil || h.Drop("") != want {
+			t.Errorf("messages end with %q: the habit is %v", end, h)
+		}
+	}
+}
+
+// A short line shows the end of a longer one.
+func TestEchoFromAStaleBuffer(t *testing.T) {
+	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+		last := ""
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			last = lines.Text() + last[min(len(last), len(lines.Text())):]
+			fmt.Fprintln(conn, last)
+		}
+		return true
+	})
+	if r := runAlone(t, "echo-two-in-one-segment", conform.Options{Address: address, Step: 11}); r.Status != conform.Failed {
+		t.Error(r.Status, r.Message)
+	}
+}
+
+func TestLineAfterEachEcho(t *testing.T) {
+	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			fmt.Fprintf(conn, "%s\nEnter a command:\n", lines.Text())
+		}
+		return true
+	})
+	if h := runAlone(t, "echo", conform.Options{Address: address, Step: 11}).Habit; h == nil || !h.Drop("Enter a command:") {
+		t.Errorf("the habit is %v", h)
+	}
 }
 
 // Any words may come before an echo, but not the lines from a buffer that is never cleared.

@@ -1,0 +1,113 @@
+package chat
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"parley/internal/conform"
+)
+
+// A notice tells the other clients that somebody has come or gone. It is no message, so
+// checks would take it for an answer.
+
+// bareNotices returns the notices that alice, who has sent nothing, gets while others come or go.
+// joined is what she has read since bob connected.
+func bareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) []string {
+	if t.Step() < forwardFrom {
+		return nil
+	}
+	t.Note("A third client connects and leaves.")
+	t.Dial("carol").Leave()
+	text := joined + alice.Greeting().Text
+	alice.Ignore()
+	bob.Ignore()
+	notices := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool {
+		return !strings.HasSuffix(line, "\n") || exactAnswer.MatchString(line) // other checks need those
+	})
+	filled := slices.DeleteFunc(slices.Clone(notices), isBlank)
+	if len(filled) == 0 || len(filled) < len(notices) && mayEndTwice(t, bob, alice) {
+		return filled // line-end covers the empty lines
+	}
+	return notices
+}
+
+func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
+
+// exactAnswer is [otherAnswer] in the protocol's case. A notice may begin with "Users".
+var exactAnswer = regexp.MustCompile(strings.TrimPrefix(otherAnswer.String(), "(?i)"))
+
+// mayEndTwice reports false if a message arrives without an empty line after it.
+func mayEndTwice(t *conform.ServerT, from, to *conform.Peer) bool {
+	t.Note("A message may have an empty line too, so %s sends one.", from.Who)
+	text := t.Text("hello")
+	from.TrySend("msg " + text + "\n")
+	for line := range to.Lines(t.Timeout()) {
+		if strings.Contains(line, text) {
+			next, ok := to.Line(conform.Silence)
+			return ok && isBlank(next)
+		}
+	}
+	return true
+}
+
+// withNotices returns the habit of a greeting, which may be empty, and of lines that differ from
+// the notices only in words with a digit, or in one other word.
+func withNotices(g conform.Greeting, notices []string) conform.Habit {
+	const says = "the notices about other clients"
+	h := g.Habit()
+	if h.Says += ", and " + says; g.Text == "" {
+		h.Says = says
+	}
+	shapes, variants, blank := make(map[string]bool), make(map[string]bool), slices.ContainsFunc(notices, isBlank)
+	for _, notice := range notices {
+		// A prompt may have hidden an answer from bareNotices.
+		if notice = g.WithoutPrompts(notice); !isBlank(notice) && !exactAnswer.MatchString(notice) {
+			shapes[shapeOf(notice)] = true
+			for _, variant := range variantsOf(notice) {
+				variants[variant] = true
+			}
+		}
+	}
+	h.Drop = func(line string) bool {
+		if line = g.WithoutPrompts(line); isBlank(line) {
+			return blank
+		}
+		return shapes[shapeOf(line)] ||
+			!otherAnswer.MatchString(line) && slices.ContainsFunc(variantsOf(line), func(v string) bool { return variants[v] })
+	}
+	h.First = keptLines(h, conform.Greeting{Text: g.Text[:strings.LastIndexByte(g.Text, '\n')+1]}) // without the prompt
+	return h
+}
+
+// keptLines counts the lines of a greeting that are no notices.
+func keptLines(h conform.Habit, g conform.Greeting) int {
+	return len(slices.DeleteFunc(slices.Collect(strings.Lines(g.Text)), h.Drop))
+}
+
+// shapeOf returns a notice without its words that have a digit. The checker's names have one, and so do most given names.
+func shapeOf(line string) string {
+	return strings.Join(slices.DeleteFunc(strings.Fields(line), hasDigit), " ")
+}
+
+func hasDigit(word string) bool { return strings.ContainsAny(word, "0123456789") }
+
+// maxNoticeWords limits the work of [variantsOf], which is quadratic.
+const maxNoticeWords = 16
+
+// variantsOf returns the shapes of a line in which one word may be any: a random name, or a plural. Another
+// word must remain.
+func variantsOf(line string) (variants []string) {
+	words := strings.Fields(line)
+	if len(words) > maxNoticeWords {
+		return nil
+	}
+	for i := range words {
+		before, after := shapeOf(strings.Join(words[:i], " ")), shapeOf(strings.Join(words[i+1:], " "))
+		if before != "" || after != "" {
+			variants = append(variants, fmt.Sprintf("%d %s\n%s", len(words), before, after))
+		}
+	}
+	return variants
+}
