@@ -139,16 +139,6 @@ func (f *file) shrinkLog() (empty bool, err error) {
 	return err == nil, err
 }
 
-// spareLog is how much of the log stays on a full disk, because a removal needs room there.
-const spareLog = 1 << 20
-
-// yieldRoom frees the room of a log that is too small for [Log.tendLog]. It fails while somebody reads.
-func (f *file) yieldRoom() {
-	if size := logSize(f.name); size > spareLog && size <= logLimit && f.copyLog() == nil {
-		_ = f.truncateLog(spareLog)
-	}
-}
-
 // truncateLog shortens the log to size. SQLite does that in the first commit after a restart of
 // the log. If that commit is another program's, the log stays as it is.
 func (f *file) truncateLog(size int64) error {

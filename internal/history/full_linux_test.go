@@ -79,28 +79,6 @@ func TestFullOfItsOwnLog(t *testing.T) {
 	})
 }
 
-// The log is not large, but it has the room that the file needs.
-func TestLogGivesItsRoomToTheFile(t *testing.T) {
-	onSmallDisk(t, func(t *testing.T, file string) {
-		resizeDisk(t, file, "4m")
-		m := open(t, history.Options{File: file})
-		endRead := holdSnapshot(t, file)
-		m.sayUntilFull()
-		<-time.After(5 * time.Second)
-		endRead()
-		<-time.After(5 * time.Second)
-		for range 20 {
-			if !m.say(strings.Repeat("text ", 2000)).Stored() {
-				t.Fatal("after the reader has gone:", m.h.Disk().Err)
-			}
-			<-time.After(2 * time.Second)
-		}
-		if logSize(t, file) < 1<<20 {
-			t.Error("the log has no room left for a removal")
-		}
-	})
-}
-
 // An operator who needs room deletes the largest file.
 //
 // Rules: X-4

@@ -113,9 +113,6 @@ func (l *Log) retry() {
 		return
 	}
 	err := l.present()
-	if err == nil && errors.Is(failure, errNoRoom) {
-		l.file.yieldRoom()
-	}
 	if err == nil {
 		err = l.storeGap()
 	}
