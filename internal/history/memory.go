@@ -93,6 +93,13 @@ func (m *memory) dropBefore(t time.Time) {
 	}
 }
 
+// keepNewest drops the oldest batches up to one that is queued, or has one of the n newest lines.
+func (m *memory) keepNewest(n int) {
+	for m.lines > n && m.batches[0].place != queued && m.lines-m.batches[0].n >= n {
+		m.drop()
+	}
+}
+
 // release accounts for a batch that is dropped.
 func (m *memory) release(b *batch) {
 	if b.place == nowhere {

@@ -75,12 +75,15 @@ func (l *Log) prune() {
 	}
 }
 
-// pruneMemory drops the messages that are too old. The file knows nothing of those that it could not store.
+// pruneMemory drops the messages that are not to be kept. The file knows nothing of those that it could not store.
 func (l *Log) pruneMemory() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if age := l.opts.Retention.For; age > 0 {
 		l.memory.dropBefore(l.now().Add(-age))
+	}
+	if n := l.opts.Retention.Lines; n > 0 {
+		l.memory.keepNewest(n)
 	}
 }
 

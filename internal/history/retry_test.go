@@ -109,18 +109,20 @@ func TestStillFailsAfterARestart(t *testing.T) {
 
 // Retention finds such a message only in memory.
 func TestRetentionOfWhatWasNotStored(t *testing.T) {
-	file := newFile(t)
-	synctest.Test(t, func(t *testing.T) {
-		m := open(t, history.Options{File: file, Retention: history.Retention{For: time.Hour}})
-		synctest.Wait() // for the removal at the start
-		m.h.Hurry(true)
-		m.say("old").Stored()
-		m.now = m.now.Add(2 * time.Hour)
-		m.say("young").Stored()
-		m.h.Hurry(false)
-		<-time.After(2 * history.PruneEvery)
-		if _, lines := m.page(proto.Page{N: 10}); texts(lines) != "young" {
-			t.Errorf("got %q", lines)
-		}
-	})
+	for _, retention := range []history.Retention{{For: time.Hour}, {Lines: 1}} {
+		file := newFile(t)
+		synctest.Test(t, func(t *testing.T) {
+			m := open(t, history.Options{File: file, Retention: retention})
+			synctest.Wait() // for the removal at the start
+			m.h.Hurry(true)
+			m.say("old").Stored()
+			m.now = m.now.Add(2 * time.Hour)
+			m.say("young").Stored()
+			m.h.Hurry(false)
+			<-time.After(2 * history.PruneEvery)
+			if _, lines := m.page(proto.Page{N: 10}); texts(lines) != "young" {
+				t.Errorf("%+v: got %q", retention, lines)
+			}
+		})
+	}
 }
