@@ -79,6 +79,7 @@ func TestLogStaysAfterAFailedCopy(t *testing.T) {
 	for name, next := range map[string]func(*model){
 		"message": func(m *model) { m.say("two").Stored() },
 		"shrink":  func(m *model) { m.h.ShrinkLog() },
+		"silence": func(*model) { <-time.After(2 * time.Second) },
 		"stop":    func(*model) {},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -72,7 +72,8 @@ type file struct {
 	followed atomic.Bool
 	// unsynced is why the disk may lack a part of the log or of its copy, or nil; see sync.
 	unsynced atomic.Value
-	syncing  sync.Mutex // the system reports a failure to only one caller
+	// The system reports a failure to only one caller of sync, and of checkCopies.
+	syncing, checking sync.Mutex
 	// asking is full while somebody asks the disk for an answer.
 	asking chan struct{}
 }
@@ -177,6 +178,8 @@ func (f *file) checkCopies() error {
 	if f.witness == nil {
 		return f.syncError()
 	}
+	f.checking.Lock()
+	defer f.checking.Unlock()
 	return f.failForGood(writeError(f.witness))
 }
 

@@ -65,6 +65,9 @@ func (l *Log) run() {
 	for {
 		select {
 		case <-retry.C:
+			if l.file.checkCopies() != nil { // even in a quiet chat, or an operator would not know before an erase
+				_ = l.checkFiles() // it logs the failure
+			}
 			l.secureLog()
 			advised = advised || l.adviseRescue()
 			l.retry()
