@@ -262,7 +262,9 @@ func overlookMore(t *conform.ServerT, p *conform.Peer, answer, next string) {
 	}
 	t.Overlook(conform.Habit{
 		Says: fmt.Sprintf("each of the lines %s", conform.Quote(strings.Join(more, "\n")+"\n")),
-		Drop: func(line string) bool { return slices.Contains(more, line) },
+		Drop: func(line string) bool { // line-end may name a CR before or after this check
+			return slices.Contains(more, line) || slices.Contains(more, line+"\r")
+		},
 	})
 }
 

@@ -27,7 +27,7 @@ func bareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) []
 		return !strings.HasSuffix(line, "\n") || exactAnswer.MatchString(line) // other checks need those
 	})
 	filled := slices.DeleteFunc(slices.Clone(notices), isBlank)
-	if len(filled) == 0 || len(filled) < len(notices) && mayEndTwice(t, bob, alice) {
+	if len(filled) == 0 || len(filled) < len(notices) && endsTwice(t, bob, alice) {
 		return filled // line-end covers the empty lines
 	}
 	return notices
@@ -38,32 +38,37 @@ func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 // exactAnswer is [otherAnswer] in the protocol's case. A notice may begin with "Users".
 var exactAnswer = regexp.MustCompile(strings.TrimPrefix(otherAnswer.String(), "(?i)"))
 
-// mayEndTwice reports false if a message arrives without an empty line after it.
-func mayEndTwice(t *conform.ServerT, from, to *conform.Peer) bool {
-	t.Note("A message may have an empty line too, so %s sends one.", from.Who)
-	text := t.Text("hello")
-	from.TrySend("msg " + text + "\n")
-	for line := range to.Lines(t.Timeout()) {
-		if strings.Contains(line, text) {
-			next, ok := to.Line(conform.Silence)
-			return ok && isBlank(next)
+// endsTwice reports whether an empty line follows one of the lines that the check line-end looks at.
+func endsTwice(t *conform.ServerT, from, to *conform.Peer) bool {
+	t.Note("Other lines may have an empty line too, so %s sends commands.", from.Who)
+	isPadded := func(p *conform.Peer, request string, is func(line string) bool) bool {
+		from.TrySend(request + "\n")
+		for line := range p.Lines(t.Timeout()) {
+			if is(line) {
+				next, ok := p.Line(conform.Silence)
+				return ok && isBlank(next)
+			}
 		}
+		return false
 	}
-	return true
+	text := t.Text("hello")
+	return t.Step() >= answersFrom && isPadded(from, t.Fence().Command, t.Fence().Is) ||
+		isPadded(to, "msg "+text, func(line string) bool { return strings.Contains(line, text) })
 }
 
-// withNotices returns the habit of a greeting, which may be empty, and of lines that differ from
-// the notices only in words with a digit, or in one other word.
+// withNotices returns the habit of a greeting, which may be empty, and of lines like the notices.
+// They may differ in words with a digit, or in one other word.
 func withNotices(g conform.Greeting, notices []string) conform.Habit {
 	const says = "the notices about other clients"
 	h := g.Habit()
 	if h.Says += ", and " + says; g.Text == "" {
 		h.Says = says
 	}
-	shapes, variants, blank := make(map[string]bool), make(map[string]bool), slices.ContainsFunc(notices, isBlank)
+	shapes, variants, blank := make(map[string]bool), make(map[string]bool), false
 	for _, notice := range notices {
-		// A prompt may have hidden an answer from bareNotices.
-		if notice = g.WithoutPrompts(notice); !isBlank(notice) && !exactAnswer.MatchString(notice) {
+		if notice = g.WithoutPrompts(notice); isBlank(notice) {
+			blank = true
+		} else if !exactAnswer.MatchString(notice) { // a prompt has hidden it from bareNotices
 			shapes[shapeOf(notice)] = true
 			for _, variant := range variantsOf(notice) {
 				variants[variant] = true

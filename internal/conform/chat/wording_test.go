@@ -36,12 +36,12 @@ func TestNoticeAfterAPrompt(t *testing.T) {
 		_, _ = io.Copy(io.Discard, conn)
 		all.Delete(conn)
 		for other := range all.Range {
-			fmt.Fprint(other.(net.Conn), "user7 has left\n> msg user7 \n")
+			fmt.Fprint(other.(net.Conn), "\nuser7 has left\n> msg user7 \n")
 		}
 		return true
 	})
 	h := runAlone(t, "no-greeting", conform.Options{Address: address, Once: true}).Habit
-	for _, notice := range []string{"user8 has left", "> user8 has left"} {
+	for _, notice := range []string{"user8 has left", "> user8 has left", "> "} {
 		if h == nil || h.Drop == nil || !h.Drop(notice) {
 			t.Fatalf("%q is not overlooked", notice)
 		}
@@ -56,7 +56,8 @@ func TestNoticeAfterAPrompt(t *testing.T) {
 
 // If only notices have an empty line, line-end sees none. Otherwise that check must still see it.
 func TestNoticeWithAnEmptyLine(t *testing.T) {
-	for end, want := range map[string]bool{"\n": true, "\n\n": false} {
+	type ends struct{ message, answer string }
+	for end, want := range map[ends]bool{{"\n", "\n"}: true, {"\n\n", "\n"}: false, {"\n", "\n\n"}: false} {
 		var all sync.Map
 		address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
 			tell := func(text string) {
@@ -69,12 +70,13 @@ func TestNoticeWithAnEmptyLine(t *testing.T) {
 			all.Store(conn, true)
 			tell("user7 has joined\n\n")
 			for lines := bufio.NewScanner(conn); lines.Scan(); {
-				tell("msg user7 " + lines.Text() + end)
+				tell("msg user7 " + lines.Text() + end.message)
+				fmt.Fprint(conn, "supported msg"+end.answer)
 			}
 			return true
 		})
 		if h := runAlone(t, "no-greeting", conform.Options{Address: address, Once: true}).Habit; h == nil || h.Drop("") != want {
-			t.Errorf("messages end with %q: the habit is %v", end, h)
+			t.Errorf("lines end with %q: the habit is %v", end, h)
 		}
 	}
 }
@@ -97,11 +99,11 @@ func TestEchoFromAStaleBuffer(t *testing.T) {
 func TestLineAfterEachEcho(t *testing.T) {
 	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
 		for lines := bufio.NewScanner(conn); lines.Scan(); {
-			fmt.Fprintf(conn, "%s\nEnter a command:\n", lines.Text())
+			fmt.Fprintf(conn, "%s\r\nEnter a command:\r\n", lines.Text())
 		}
 		return true
 	})
-	if h := runAlone(t, "echo", conform.Options{Address: address, Step: 11}).Habit; h == nil || !h.Drop("Enter a command:") {
+	if h := runAlone(t, "echo", conform.Options{Address: address, Step: 11}).Habit; h == nil || !h.Drop("Enter a command:") || !h.Drop("Enter a command:\r") {
 		t.Errorf("the habit is %v", h)
 	}
 }

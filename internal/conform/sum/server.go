@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"parley/internal/conform"
 	"parley/proto"
@@ -68,42 +67,41 @@ func speaksSecond(t *conform.ServerT) {
 	if first.Text == "" {
 		return
 	}
-	habit := withPromptLines(t, alice, first)
+	habit, got := first.Habit(), conform.Quote(first.Text)
+	if prompt := promptLines(t, alice, first); len(prompt) > 0 {
+		quoted := conform.Quote(strings.Join(prompt, "\n") + "\n")
+		got += ", and after an answer " + quoted
+		habit.Says += ", and each line of " + quoted
+		habit.Drop = func(line string) bool { return slices.Contains(prompt, line) }
+		habit.First = len(slices.DeleteFunc(strings.Split(strings.TrimSuffix(first.Text, "\n"), "\n"), habit.Drop))
+	}
 	var second conform.Greeting // stays empty if the server has no threads, or no loop
 	t.Manages(func() { second = t.Dial("bob").Greeting() })
 	if second.Text == "" || first.IsLike(second) {
 		t.Overlook(habit)
 	}
-	t.Fail(conform.ExtraLine, "nothing to alice before her first request", "alice got %s", conform.Quote(first.Text))
+	t.Fail(conform.ExtraLine, "nothing to alice before her first request", "alice got %s", got)
 }
 
-// withPromptLines returns the habit of p's greeting. If words follow an answer too, they are a prompt, and
-// the habit covers them everywhere.
-func withPromptLines(t *conform.ServerT, p *conform.Peer, g conform.Greeting) conform.Habit {
-	h := g.Habit()
+// promptLines returns the lines that follow an answer to p, which has got this greeting. It omits empty lines and
+// further answers, because other checks cover them.
+func promptLines(t *conform.ServerT, p *conform.Peer, g conform.Greeting) []string {
 	if !strings.HasSuffix(g.Text, "\n") {
-		return h
+		return nil
 	}
 	t.Note("That may be a prompt, so alice sends a request.")
 	p.TrySend("1+1\n")
 	answer, ok := p.Line(t.Timeout())
 	if !ok || strings.Contains("\n"+g.Text, "\n"+answer+"\n") {
-		return h
+		return nil
 	}
 	next, ok := p.Line(t.Timeout() / 3)
 	if !ok {
-		return h
+		return nil
 	}
-	prompt := slices.DeleteFunc(append([]string{next}, strings.Split(p.Greeting().Text, "\n")...), func(line string) bool {
-		// Other checks cover empty lines and further answers.
-		return line == answer || !strings.ContainsFunc(line, unicode.IsLetter) || strings.HasPrefix(strings.ToLower(line), "error")
+	return slices.DeleteFunc(append([]string{next}, strings.Split(p.Greeting().Text, "\n")...), func(line string) bool {
+		return line == answer || strings.Trim(line, " \t\r0123456789") == "" || strings.HasPrefix(strings.ToLower(line), "error")
 	})
-	if len(prompt) > 0 {
-		h.Says += ", and each line of " + conform.Quote(strings.Join(prompt, "\n")+"\n")
-		h.Drop = func(line string) bool { return slices.Contains(prompt, line) }
-		h.First = len(slices.DeleteFunc(strings.Split(strings.TrimSuffix(g.Text, "\n"), "\n"), h.Drop))
-	}
-	return h
 }
 
 // plainNumber returns a number without the digit 0. Otherwise the seed would decide whether a server

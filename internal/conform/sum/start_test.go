@@ -138,7 +138,7 @@ func TestLateSecondNewline(t *testing.T) {
 
 // A prompt that is a whole line looks like a greeting at first.
 func TestPromptThatIsALine(t *testing.T) {
-	for _, prompt := range []string{"Enter a sum:\n", "Enter another sum:\n", "Or quit.\nEnter a sum:\n"} {
+	for _, prompt := range []string{"Enter a sum:\n", "Enter another sum:\n", "Or quit.\nEnter a sum:\n", ">\n"} {
 		afterGreeting(t, prompt, conform.Passed)
 	}
 	afterGreeting(t, "\nEnter a sum:\n", conform.Failed)
@@ -168,6 +168,8 @@ func afterGreeting(t *testing.T, prompt string, want conform.Status) {
 			t.Errorf("%q: %s %s, %s %s: %s", prompt, first.Check.ID, first.Status, second.Check.ID, second.Status, second.Message)
 		} else if h := first.Habit; h.Drop == nil || slices.ContainsFunc(strings.Split(prompt, "\n"), func(line string) bool { return h.Drop(line) != (line != "") }) {
 			t.Errorf("%q is not overlooked", prompt)
+		} else if !strings.Contains(first.Message, "after an answer") {
+			t.Errorf("%q is not named: %s", prompt, first.Message)
 		}
 	})
 }
