@@ -52,8 +52,9 @@ func endsTwice(t *conform.ServerT, from, to *conform.Peer) bool {
 		return false
 	}
 	text := t.Text("hello")
-	return t.Step() >= answersFrom && isPadded(from, t.Fence().Command, t.Fence().Is) ||
-		isPadded(to, "msg "+text, func(line string) bool { return strings.Contains(line, text) })
+	// help comes last, because it may end the connection. The fence may differ in a repeat, and the result must not.
+	return isPadded(to, "msg "+text, func(line string) bool { return strings.Contains(line, text) }) ||
+		t.Step() >= answersFrom && isPadded(from, "help", conform.IsHelp)
 }
 
 // withNotices returns the habit of a greeting, which may be empty, and of lines like the notices.

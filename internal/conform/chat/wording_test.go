@@ -57,7 +57,7 @@ func TestNoticeAfterAPrompt(t *testing.T) {
 // If only notices have an empty line, line-end sees none. Otherwise that check must still see it.
 func TestNoticeWithAnEmptyLine(t *testing.T) {
 	type ends struct{ message, answer string }
-	for end, want := range map[ends]bool{{"\n", "\n"}: true, {"\n\n", "\n"}: false, {"\n", "\n\n"}: false} {
+	for end, want := range map[ends]bool{{"\n", "\n"}: true, {"\n\n", "\n"}: false, {"\n", "\n\n"}: false, {"\n\n", ""}: false} {
 		var all sync.Map
 		address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
 			tell := func(text string) {
@@ -70,6 +70,10 @@ func TestNoticeWithAnEmptyLine(t *testing.T) {
 			all.Store(conn, true)
 			tell("user7 has joined\n\n")
 			for lines := bufio.NewScanner(conn); lines.Scan(); {
+				if end.answer == "" && lines.Text() == "help" { // it crashes the thread
+					_ = conn.Close()
+					break
+				}
 				tell("msg user7 " + lines.Text() + end.message)
 				fmt.Fprint(conn, "supported msg"+end.answer)
 			}

@@ -91,8 +91,13 @@ func promptLines(t *conform.ServerT, p *conform.Peer, g conform.Greeting) []stri
 	}
 	t.Note("That may be a prompt, so alice sends a request.")
 	p.TrySend("1+1\n")
-	answer, ok := p.Line(t.Timeout())
-	if !ok || strings.Contains("\n"+g.Text, "\n"+answer+"\n") {
+	var answer string
+	for answer = range p.Lines(t.Timeout()) {
+		if strings.TrimSpace(answer) != "" {
+			break
+		}
+	}
+	if strings.TrimSpace(answer) == "" || strings.Contains("\n"+g.Text, "\n"+answer+"\n") {
 		return nil
 	}
 	next, ok := p.Line(t.Timeout() / 3)

@@ -138,14 +138,27 @@ func TestLateSecondNewline(t *testing.T) {
 
 // A prompt that is a whole line looks like a greeting at first.
 func TestPromptThatIsALine(t *testing.T) {
-	for _, prompt := range []string{"Enter a sum:\n", "Enter another sum:\n", "Or quit.\nEnter a sum:\n", ">\n"} {
-		afterGreeting(t, prompt, conform.Passed)
+	for _, prompt := range []string{"Enter a sum:\n", "Enter another sum:\n", "Or quit.\nEnter a sum:\n", ">\n", "\nEnter a sum:\n"} {
+		synctest.Test(t, func(t *testing.T) {
+			results := afterGreeting(t, "5\n"+prompt)
+			greeting, lineEnd := results[0], results[1]
+			if greeting.Status != conform.Failed || !strings.Contains(greeting.Message, "after an answer") {
+				t.Fatalf("%q is not named: %s", prompt, greeting.Message)
+			}
+			for line := range strings.SplitSeq(prompt, "\n") {
+				if greeting.Habit.Drop(line) != (line != "") {
+					t.Errorf("it overlooks %s, which is wrong for %q", greeting.Habit.Says, line)
+				}
+			}
+			if hasEmptyLine := prompt[0] == '\n'; (lineEnd.Status == conform.Failed) != hasEmptyLine {
+				t.Errorf("%q: sum-line-end %s: %s", prompt, lineEnd.Status, lineEnd.Message)
+			}
+		})
 	}
-	afterGreeting(t, "\nEnter a sum:\n", conform.Failed)
 }
 
-// afterGreeting expects a result of sum-line-end for a server that greets, and sends a prompt after each answer.
-func afterGreeting(t *testing.T, prompt string, want conform.Status) {
+// afterGreeting returns the results of sum-speaks-second and sum-line-end for a server that greets.
+func afterGreeting(t *testing.T, reply string) []conform.Result {
 	t.Helper()
 	dial := func(context.Context, string) (net.Conn, error) {
 		here, there := net.Pipe()
@@ -153,23 +166,24 @@ func afterGreeting(t *testing.T, prompt string, want conform.Status) {
 			defer there.Close()
 			io.WriteString(there, "Welcome\nEnter a sum:\n")
 			for requests := bufio.NewScanner(there); requests.Scan(); {
-				io.WriteString(there, "5\n"+prompt)
+				io.WriteString(there, reply)
 			}
 		}()
 		return here, nil
 	}
+	checks := slices.DeleteFunc(sum.ServerChecks(), func(c *conform.Check) bool { return c.ID != "sum-speaks-second" && c.ID != "sum-line-end" })
+	report, err := conform.Run(t.Context(), conform.SumServer, checks, conform.Options{Dial: dial})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report.Results
+}
+
+// An answer is no prompt, even in other words and after an empty line.
+func TestAnswerAfterAnEmptyLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		checks := slices.DeleteFunc(sum.ServerChecks(), func(c *conform.Check) bool { return c.ID != "sum-speaks-second" && c.ID != "sum-line-end" })
-		report, err := conform.Run(t.Context(), conform.SumServer, checks, conform.Options{Dial: dial})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if first, second := report.Results[0], report.Results[1]; first.Status != conform.Failed || second.Status != want {
-			t.Errorf("%q: %s %s, %s %s: %s", prompt, first.Check.ID, first.Status, second.Check.ID, second.Status, second.Message)
-		} else if h := first.Habit; h.Drop == nil || slices.ContainsFunc(strings.Split(prompt, "\n"), func(line string) bool { return h.Drop(line) != (line != "") }) {
-			t.Errorf("%q is not overlooked", prompt)
-		} else if !strings.Contains(first.Message, "after an answer") {
-			t.Errorf("%q is not named: %s", prompt, first.Message)
+		if h := afterGreeting(t, "\nResult: 2\n")[0].Habit; h.Drop != nil {
+			t.Error("it overlooks", h.Says)
 		}
 	})
 }
