@@ -171,7 +171,7 @@ func (f *file) sync() error {
 }
 
 // checkCopies returns an error if the disk may lack pages that were copied from the log. They would
-// be lost when SQLite starts the log again, so call it before that, and hold the connection that writes.
+// be lost when SQLite starts the log again. So each change calls it first, while it holds the connection that writes.
 //
 // SQLite does not sync a copy that a reader holds back, and never repeats it. Only the next start does.
 func (f *file) checkCopies() error {
