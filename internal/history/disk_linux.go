@@ -32,6 +32,23 @@ func writeError(f *os.File) error {
 	return os.NewSyscallError("sync_file_range", err)
 }
 
+// failureByte is the byte of SQLite's log whose lock says that the disk has failed. SQLite locks no part
+// of that file. Unlike a file, a lock needs no working disk, and ends with its program.
+const failureByte = 1 << 43
+
+// announceFailure takes that lock until log is closed.
+func announceFailure(log *os.File) {
+	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: failureByte, Len: 1}
+	_ = unix.FcntlFlock(log.Fd(), unix.F_OFD_SETLK, &lock) // the failure itself is reported
+}
+
+// isFailureAnnounced reports whether another descriptor of log has that lock.
+func isFailureAnnounced(log *os.File) bool {
+	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: failureByte, Len: 1}
+	err := unix.FcntlFlock(log.Fd(), unix.F_OFD_GETLK, &lock)
+	return err == nil && lock.Type == unix.F_RDLCK && lock.Start == failureByte // not a lock of the whole file
+}
+
 // allocate reserves room for n bytes of a file from an offset, and keeps its size. Only a lack of room
 // is an error, because some file systems cannot reserve any.
 func allocate(f *os.File, offset, n int64) error {

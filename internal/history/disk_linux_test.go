@@ -104,6 +104,37 @@ func TestLogStaysAfterAFailedCopy(t *testing.T) {
 	}
 }
 
+// A command that opens the file after the failure hears nothing of it from the system. Its first change
+// would start the log again.
+//
+// Rules: X-4
+func TestEraseRefusesAfterAFailureOfTheDisk(t *testing.T) {
+	for name, broken := range map[string]func(*history.Log) *os.File{"copy": (*history.Log).LockFile, "sync": (*history.Log).LogFile} {
+		t.Run(name, func(t *testing.T) {
+			file := stored(t, "one")
+			synctest.Test(t, func(t *testing.T) {
+				m := open(t, history.Options{File: file})
+				synctest.Wait()
+				mend := breakFile(t, broken(m.h))
+				m.say("two").Stored()
+				mend()
+				<-time.After(2 * time.Second) // a broken descriptor takes no lock
+				before, err := os.ReadFile(file + "-wal")
+				must(t, err)
+				exit, err := history.ChangeAfter(file, func() {})
+				if after, _ := os.ReadFile(file + "-wal"); !bytes.Equal(before, after) || strings.Count(fmt.Sprint(err), "repair the disk") != 1 {
+					t.Error("the log has changed, or the advice does not come once:", err)
+				}
+				exit()
+				m.h.Close(t.Context())
+				m.h.CloseFile()
+			})
+			_, err := history.ChangeAfter(file, func() {}) // the server has ended
+			must(t, err)
+		})
+	}
+}
+
 // onThinVolume runs a test with a folder whose blocks come from the disk of another folder, the pool.
 // That has 8 MiB.
 func onThinVolume(t *testing.T, test func(volume, pool string)) {

@@ -36,6 +36,7 @@ var (
 	errDirectory = errors.New("it is a directory")
 	errNoRoom    = errors.New("the disk is full")
 	errHangs     = errors.New("the disk does not answer")
+	errFailed    = errors.New("its disk has failed, so a change could destroy it")
 )
 
 const (
@@ -184,11 +185,19 @@ func (f *file) checkCopies() error {
 }
 
 // failForGood records a failure of the disk, if err is one. It returns [file.syncError].
+//
+// The system does not report an earlier failure to an operator's command. So the server tells it.
 func (f *file) failForGood(err error) error {
+	if cmp.Or(err, f.syncError()) == nil && f.data == nil && isFailureAnnounced(f.log) {
+		err = errFailed
+	}
 	if err != nil {
 		f.unsynced.Store(fmt.Errorf("%w: repair the disk, and start the server again", err))
 	}
-	return f.syncError()
+	if err = f.syncError(); err != nil {
+		announceFailure(f.log)
+	}
+	return err
 }
 
 func (f *file) syncError() error {
