@@ -453,19 +453,22 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	alice.ExpectLine("loginok")
 	stillRefused(t, alice, "under another name")
 	t.Note("A change of mode does not end the block either.")
-	usual(t, alice.Peer, "sync")
-	usual(t, alice.Peer, "async")
-	stillRefused(t, alice, "after another mode")
-	t.Note("Bob logs in and changes his mode between his tenth and his eleventh message.")
+	for _, command := range []string{"sync", "async"} {
+		usual(t, alice.Peer, command)
+		stillRefused(t, alice, "after "+command)
+	}
+	t.Note("Bob sends half of his messages in sync mode. He logs in and changes his mode between the tenth and the eleventh.")
 	bob := t.Connect("bob")
 	bob.PassOver(isMessage)
 	began := time.Now()
 	for i := range rate {
+		if i == rate/2 {
+			usual(t, bob, "sync")
+		}
 		lets(t, inPublic(bob), fmt.Sprintf("before the login %d", i+1))
 	}
 	bob.Send("login " + bob.Name)
 	bob.ExpectLine("loginok")
-	usual(t, bob, "sync")
 	usual(t, bob, "async")
 	refusesOneMore(t, bob, began)
 }

@@ -15,7 +15,7 @@ func (c *chat) msg(m *member, text string) string {
 	if c.has("login-before-speaking") && !m.authorized {
 		return "msgerr unauthorized"
 	}
-	if refused, answer := c.isSpam(m); refused {
+	if refused, answer := c.isPublicSpam(m); refused {
 		return answer
 	}
 	reached := c.publish(m, c.heading(m)+c.clean(text))
@@ -417,6 +417,14 @@ func (c *chat) isSpam(m *member) (refused bool, answer string) {
 		seconds = max(1, left.Round(time.Second)/time.Second)
 	}
 	return true, fmt.Sprintf("msgerr spam, blocked for %d s", seconds)
+}
+
+// isPublicSpam is isSpam for a public message.
+func (c *chat) isPublicSpam(m *member) (refused bool, answer string) {
+	if c.has("sync-has-no-filter") && m.waiting {
+		return false, ""
+	}
+	return c.isSpam(m)
 }
 
 // isPrivateSpam is isSpam for a private message.

@@ -177,6 +177,7 @@ var chatFlaws = []flaw{
 	{"blocks-again-for-less", proto.P60, "spam-block-ends", "blocks a client for only one second the next time"},
 	{"help-resets-the-count", proto.P60, "spam-counts-messages", "forgets a client's messages when it sends another command"},
 	{"sync-resets-the-count", proto.P60, "spam-login-lifts-nothing", "forgets a client's messages when it changes its mode"},
+	{"sync-has-no-filter", proto.P60, "spam-login-lifts-nothing", "neither counts nor refuses public messages in sync mode"},
 	{"help-ends-the-block", proto.P60, "spam-counts-messages", "ends a block when the client sends another command"},
 	{"counts-seconds-down", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block down"},
 	{"rounds-to-nearest", proto.P61, "spam-block-not-prolonged", "rounds the remaining seconds of a block to the nearest number"},
