@@ -26,9 +26,9 @@ func bareNotices(t *conform.ServerT, alice, bob *conform.Peer, joined string) []
 	notices := slices.DeleteFunc(slices.Collect(strings.Lines(text)), func(line string) bool {
 		return !strings.HasSuffix(line, "\n") || exactAnswer.MatchString(line) // other checks need those
 	})
-	filled := slices.DeleteFunc(slices.Clone(notices), isBlank)
-	if len(filled) == 0 || len(filled) < len(notices) && endsTwice(t, bob, alice) {
-		return filled // line-end covers the empty lines
+	texts := slices.DeleteFunc(slices.Clone(notices), isBlank)
+	if len(texts) == 0 || len(texts) < len(notices) && endsTwice(t, bob, alice) {
+		return texts // line-end covers the empty lines
 	}
 	return notices
 }
