@@ -6,6 +6,8 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
+	"syscall"
 	"time"
 )
 
@@ -48,6 +50,20 @@ func (f *file) checkLog() (err error) {
 	return err
 }
 
+// rewriteLog writes the log that the last server has left once more, so that the next sync covers it. The
+// system may have parts of it only in its cache, because the disk has refused them. After a power cut,
+// SQLite would ignore all commits behind such a hole. The caller has locked the file.
+func (f *file) rewriteLog() error {
+	if f.inherited == 0 {
+		return nil
+	}
+	_, err := io.Copy(io.NewOffsetWriter(f.log, 0), io.NewSectionReader(f.log, 0, f.inherited))
+	if err == nil || errors.Is(err, syscall.ENOSPC) { // Btrfs needs room for it, and removals must go on
+		f.inherited = 0
+	}
+	return err
+}
+
 // reserve gives the file room for all its pages, before a server commits them to the log. On a full
 // disk, a copy would otherwise stop halfway, and the log could never shrink (decision 60).
 func (f *file) reserve(tx *sql.Tx) error {
@@ -68,7 +84,7 @@ func (f *file) reserve(tx *sql.Tx) error {
 
 // copyLog copies the log without locking the file.
 func (f *file) copyLog() error {
-	if err := f.awaitDisk(answerTime); err != nil {
+	if err := cmp.Or(f.awaitDisk(answerTime), f.checkWrites()); err != nil {
 		return err
 	}
 	return checkpoint(f.read, "PASSIVE")
@@ -117,7 +133,7 @@ func (f *file) restartLog(mode string) error {
 		return err
 	}
 	defer conn.Close()
-	if err := f.checkCopies(); err != nil {
+	if err := f.checkWrites(); err != nil {
 		return err
 	}
 	return checkpoint(conn, mode)

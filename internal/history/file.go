@@ -37,6 +37,7 @@ var (
 	errNoRoom    = errors.New("the disk is full")
 	errHangs     = errors.New("the disk does not answer")
 	errFailed    = errors.New("its disk has failed, so a change could destroy it")
+	errRepair    = errors.New("repair the disk, and start the server again")
 )
 
 const (
@@ -59,8 +60,10 @@ type file struct {
 	log   *os.File // SQLite's log of changes
 	write *sql.DB  // one connection
 	read  *sql.DB
-	// witness is a descriptor of the file for [file.checkCopies], or nil. It is not SQLite's.
+	// witness is a descriptor of the file for [file.checkWrites], or nil. It is not SQLite's.
 	witness *os.File
+	// inherited is how many bytes of the log a server must still write again; see [file.rewriteLog].
+	inherited int64
 	// present reports whether the name still belongs to this file.
 	present func() error
 	// failedAt is how many parts the index had when mergeShare last failed, or 0. It belongs to the
@@ -73,7 +76,7 @@ type file struct {
 	followed atomic.Bool
 	// unsynced is why the disk may lack a part of the log or of its copy, or nil; see sync.
 	unsynced atomic.Value
-	// The system reports a failure to only one caller of sync, and of checkCopies.
+	// The system reports a failure to only one caller of sync, and of checkWrites.
 	syncing, checking sync.Mutex
 	// asking is full while somebody asks the disk for an answer.
 	asking chan struct{}
@@ -164,24 +167,28 @@ func (f *file) prepare() error {
 // locked, and then write to mapped memory; see awaitDisk.
 //
 // A failure is final. Linux may forget what it could not write, and a checkpoint would then copy
-// zeros into the file. Only the next start checks the log again.
+// zeros into the file. Only the next start mends the log.
 func (f *file) sync() error {
 	f.syncing.Lock()
 	defer f.syncing.Unlock()
-	return f.failForGood(syncData(f.log))
+	err := syncData(f.log)
+	f.checking.Lock() // checkWrites may have got our failure
+	defer f.checking.Unlock()
+	return f.failForGood(err)
 }
 
-// checkCopies returns an error if the disk may lack pages that were copied from the log. They would
-// be lost when SQLite starts the log again. So each change calls it first, while it holds the connection that writes.
+// checkWrites returns an error if the disk has refused a write that nobody has waited for. Each change
+// and each copy of the log calls it first. It does not wait for the disk.
 //
-// SQLite does not sync a copy that a reader holds back, and never repeats it. Only the next start does.
-func (f *file) checkCopies() error {
+// SQLite does not sync a copy that a reader holds back, and never repeats it. Those pages would be lost
+// when it starts the log again. And only a commit of messages syncs the log.
+func (f *file) checkWrites() error {
 	if f.witness == nil {
 		return f.syncError()
 	}
 	f.checking.Lock()
 	defer f.checking.Unlock()
-	return f.failForGood(writeError(f.witness))
+	return f.failForGood(cmp.Or(writeError(f.witness), writeError(f.log)))
 }
 
 // failForGood records a failure of the disk, if err is one. It returns [file.syncError].
@@ -192,7 +199,7 @@ func (f *file) failForGood(err error) error {
 		err = errFailed
 	}
 	if err != nil {
-		f.unsynced.Store(fmt.Errorf("%w: repair the disk, and start the server again", err))
+		f.unsynced.Store(fmt.Errorf("%w: %w", err, errRepair))
 	}
 	if err = f.syncError(); err != nil {
 		announceFailure(f.log)
@@ -297,7 +304,10 @@ func (f *file) try(do func(*sql.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	if err = cmp.Or(f.checkCopies(), f.checkLog()); err == nil { // first, because do would fail with a vague error
+	if err = cmp.Or(f.checkWrites(), f.checkLog()); err == nil { // first, because do would fail with a vague error
+		err = f.rewriteLog()
+	}
+	if err == nil {
 		err = cmp.Or(do(tx), f.checkLog())
 	}
 	if err == nil {
@@ -333,7 +343,7 @@ func hasCode(err error, code int) bool {
 
 // close closes the file, unless SQLite would delete a log that is still needed. Then the end of the program does.
 func (f *file) close() error {
-	if err := f.checkCopies(); err != nil {
+	if err := f.checkWrites(); err != nil {
 		return err
 	}
 	_ = f.log.Close()                                   // nothing was written, or it was never opened

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"time"
 )
 
@@ -47,8 +48,11 @@ func (l *Log) markGap() {
 		return
 	}
 	if name := l.lock.name + gapMark; lacks {
-		mark, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL, 0o600)
-		l.marked = err == nil && mark.Close() == nil || errors.Is(err, fs.ErrExist)
+		mark, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err == nil {
+			_ = errors.Join(mark.Sync(), mark.Close(), syncFolder(filepath.Dir(name))) // the disk may be what fails
+		}
+		l.marked = err == nil || errors.Is(err, fs.ErrExist)
 	} else {
 		err := os.Remove(name)
 		l.marked = err != nil && !errors.Is(err, fs.ErrNotExist)

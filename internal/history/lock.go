@@ -116,7 +116,12 @@ func isServed(name string) bool {
 }
 
 // isHeld reports whether a server has locked one of the [parts] of a history file.
-func isHeld(name, part string) bool {
+func isHeld(name, part string) bool { return hasLock(name, part, isLockedByOther) }
+
+// hasFailedDisk reports whether a server that uses a file has seen its disk fail.
+func hasFailedDisk(name string) bool { return hasLock(name, "-wal", isFailureAnnounced) }
+
+func hasLock(name, part string, ask func(*os.File) bool) bool {
 	if lockByName {
 		return false
 	}
@@ -127,7 +132,7 @@ func isHeld(name, part string) bool {
 		return false
 	}
 	defer file.Close()
-	return isLockedByOther(file)
+	return ask(file)
 }
 
 // checkName returns an error if a server uses a file without the log of changes next to this name,

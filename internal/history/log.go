@@ -88,6 +88,7 @@ type Log struct {
 	settled  int64         // such bytes that have ever left the queue
 	unkept   int64         // the newest ID that was not stored since the start
 	disk     Disk
+	told     error // which of [lasting] was last logged since messages were stored
 	erasures int64 // how many the file had when memory was last cleared for it
 	warned   bool  // of a clock that went back
 }
@@ -126,6 +127,7 @@ func Open(opts Options) (*Log, error) {
 		l.log.Warn("the mount of the history file is risky", "file", opts.File, "why", risk)
 	}
 	l.running.Go(l.run)
+	l.running.Go(l.watchWrites)
 	l.running.Go(l.tendIndex)
 	l.running.Go(l.tendLog)
 	l.running.Go(l.tendMessages)
@@ -143,11 +145,13 @@ func (l *Log) open() (err error) {
 	if l.lock, err = newLock(l.opts.File); err != nil {
 		return err
 	}
+	inherited := logSize(l.lock.name)
 	if l.file, err = openFile(l.lock.name, true, l.present); err != nil {
 		l.lock.release()
 		return err
 	}
 	l.archive, l.file.data, l.file.witness, l.file.retry = l.file, l.lock.file, l.lock.file, l.opts.retry
+	l.file.inherited = inherited
 	for _, step := range []func() error{l.file.lockLog, l.file.check, l.load, l.watch} {
 		if err := step(); err != nil {
 			_ = l.file.close() // the first error says more

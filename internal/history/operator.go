@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -181,7 +182,13 @@ func (f *file) awaitEmptyLog(ctx context.Context) error {
 }
 
 func reading(name string, do func(*file) error) error {
-	return operating(name, func() error { return readOnly(name, do) })
+	return operating(name, func() error {
+		err := readOnly(name, do)
+		if hasFailedDisk(name) { // afterwards, because what can still be read may be worth saving
+			err = cmp.Or(err, fmt.Errorf("its disk has failed, so messages may be missing: %w", errRepair))
+		}
+		return err
+	})
 }
 
 func changing(name string, do func(*file) error) error {

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"sync"
+	"time"
 )
 
 // Accidents of files while a server uses them.
@@ -80,10 +81,10 @@ func (l *Log) checkNames() error {
 			if err = errReplaced; isLog {
 				err = errLogReplaced
 			}
+		case err == nil && l.file.syncError() != nil: // first, because the file may then look overwritten
+			err = l.file.syncError()
 		case err == nil && os.SameFile(info, l.lock.held) && l.isDamaged():
 			err = errDamaged
-		case err == nil:
-			err = l.file.syncError()
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
@@ -237,6 +238,15 @@ func (c *contents) setMark(m mark) {
 	defer c.mu.Unlock()
 	c.mark.remove()
 	c.mark = m
+}
+
+// watchWrites notices a refused write, even in a quiet chat, or while the writer waits for a lock.
+func (l *Log) watchWrites() {
+	l.repeat(time.Second, func() {
+		if l.file.checkWrites() != nil {
+			_ = l.checkFiles() // it logs the failure
+		}
+	})
 }
 
 // checkFiles notes whether the files are what they were. The next commit finds out by

@@ -65,9 +65,6 @@ func (l *Log) run() {
 	for {
 		select {
 		case <-retry.C:
-			if l.file.checkCopies() != nil { // even in a quiet chat, or an operator would not know before an erase
-				_ = l.checkFiles() // it logs the failure
-			}
 			l.secureLog()
 			advised = advised || l.adviseRescue()
 			l.retry()
@@ -286,15 +283,24 @@ func (l *Log) settle(group []*batch, erasures int64, err error) {
 	l.progress = make(chan struct{})
 }
 
-// note notes why messages are not stored, or with nil that they are, and logs each change. The
-// lock is held.
+// lasting are the failures that end only when an operator acts.
+var lasting = []error{errRepair, errDamaged, errUnshared, errEmptied, errLogLost, errDeleted, errReplaced}
+
+// note notes why messages are not stored, or with nil that they are. It logs when that begins and ends,
+// and when a failure becomes a lasting one. The lock is held.
 func (l *Log) note(err error) {
 	if err == nil && errors.Is(l.disk.Err, errSlow) && len(l.queue) > 0 {
 		return // or a flood would change it with each group
 	}
-	if err != nil && l.disk.Err == nil {
+	i := slices.IndexFunc(lasting, func(kind error) bool { return errors.Is(err, kind) })
+	isNews := i >= 0 && !errors.Is(err, l.told)
+	if isNews {
+		l.told = lasting[i]
+	}
+	if err != nil && l.disk.Err == nil || isNews {
 		l.log.Error("messages are not stored", "file", l.opts.File, "error", err)
 	} else if err == nil && l.disk.Err != nil {
+		l.told = nil
 		l.log.Info("messages are stored again", "file", l.opts.File)
 	}
 	l.disk.Err = err
