@@ -231,6 +231,7 @@ func answersOther(t *conform.ServerT, p *conform.Peer) bool {
 		p.Send(f.Command)
 		if line, ok := filled(p, time.Second); ok && f.Is(line) {
 			t.FenceWith(f)
+			p.Ignore()
 			return true
 		}
 	}

@@ -40,9 +40,8 @@ var exactAnswer = regexp.MustCompile(strings.TrimPrefix(otherAnswer.String(), "(
 
 // endsTwice reports whether an empty line follows one of the lines that the check line-end looks at.
 func endsTwice(t *conform.ServerT, from, to *conform.Peer) bool {
-	t.Note("Other lines may have an empty line too, so %s sends commands.", from.Who)
-	isPadded := func(p *conform.Peer, request string, is func(line string) bool) bool {
-		from.TrySend(request + "\n")
+	t.Note("Other lines may have an empty line too, so %s sends a message.", from.Who)
+	isPadded := func(p *conform.Peer, is func(line string) bool) bool {
 		for line := range p.Lines(t.Timeout()) {
 			if is(line) {
 				next, ok := p.Line(conform.Silence)
@@ -52,9 +51,14 @@ func endsTwice(t *conform.ServerT, from, to *conform.Peer) bool {
 		return false
 	}
 	text := t.Text("hello")
-	// help comes last, because it may end the connection. The fence may differ in a repeat, and the result must not.
-	return isPadded(to, "msg "+text, func(line string) bool { return strings.Contains(line, text) }) ||
-		t.Step() >= answersFrom && isPadded(from, "help", conform.IsHelp)
+	from.TrySend("msg " + text + "\n")
+	if found := isPadded(to, func(line string) bool { return strings.Contains(line, text) }); found || t.Step() < answersFrom {
+		return found
+	}
+	dave := t.Dial("dave") // the message may have ended the connection of its sender
+	defer dave.Ignore()
+	dave.TrySend("help\n") // not the fence: that may differ in a repeat, and the result must not
+	return isPadded(dave, conform.IsHelp)
 }
 
 // withNotices returns the habit of a greeting, which may be empty, and of lines like the notices.

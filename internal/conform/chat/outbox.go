@@ -225,14 +225,24 @@ func toFillBuffers(t *conform.ServerT, p *conform.Peer) (commands string, takes 
 
 // timeToAnswer estimates from a sample how long the server needs for n fence commands.
 func timeToAnswer(t *conform.ServerT, p *conform.Peer, n int) time.Duration {
-	const sample = 500
+	sample := 500
+	took := timeBurst(t, p, sample)
+	if took > 10*time.Millisecond && took < 250*time.Millisecond { // most of it may be one wait for a delayed ACK
+		sample *= 10
+		took = timeBurst(t, p, sample)
+	}
+	return took * time.Duration(n) / time.Duration(sample)
+}
+
+// timeBurst measures how long the server needs for n fence commands that come together.
+func timeBurst(t *conform.ServerT, p *conform.Peer, n int) time.Duration {
 	began, answers := time.Now(), 0
-	p.SendTogether(slices.Repeat([]string{t.Fence().Command}, sample)...)
+	p.SendTogether(slices.Repeat([]string{t.Fence().Command}, n)...)
 	for range p.Lines(t.Timeout()) {
-		if answers++; answers == sample {
-			return time.Since(began) * time.Duration(n) / sample
+		if answers++; answers == n {
+			return time.Since(began)
 		}
 	}
-	t.Unmet("it requires answers to %d commands in one segment, but only %d came", sample, answers)
+	t.Unmet("it requires answers to %d commands that come together, but only %d came", n, answers)
 	return 0
 }

@@ -21,3 +21,6 @@ func Commanded() []*conform.Check {
 
 // WhyMerged is for tests of causes.
 var WhyMerged = whyMerged
+
+// TimeToAnswer is for the test of that.
+var TimeToAnswer = timeToAnswer

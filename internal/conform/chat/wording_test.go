@@ -2,14 +2,19 @@ package chat_test
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"parley/internal/conform"
+	"parley/internal/conform/chat"
 )
 
 // No check blames threads or reads for an echo that the check echo accepts.
@@ -57,7 +62,7 @@ func TestNoticeAfterAPrompt(t *testing.T) {
 // If only notices have an empty line, line-end sees none. Otherwise that check must still see it.
 func TestNoticeWithAnEmptyLine(t *testing.T) {
 	type ends struct{ message, answer string }
-	for end, want := range map[ends]bool{{"\n", "\n"}: true, {"\n\n", "\n"}: false, {"\n", "\n\n"}: false, {"\n\n", ""}: false} {
+	for end, want := range map[ends]bool{{"\n", "\n"}: true, {"\n\n", "\n"}: false, {"\n", "\n\n"}: false, {"\n\n", ""}: false, {"", "\n\n"}: false} {
 		var all sync.Map
 		address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
 			tell := func(text string) {
@@ -70,7 +75,7 @@ func TestNoticeWithAnEmptyLine(t *testing.T) {
 			all.Store(conn, true)
 			tell("user7 has joined\n\n")
 			for lines := bufio.NewScanner(conn); lines.Scan(); {
-				if end.answer == "" && lines.Text() == "help" { // it crashes the thread
+				if isHelp := lines.Text() == "help"; isHelp && end.answer == "" || !isHelp && end.message == "" { // it crashes the thread
 					_ = conn.Close()
 					break
 				}
@@ -83,6 +88,49 @@ func TestNoticeWithAnEmptyLine(t *testing.T) {
 			t.Errorf("lines end with %q: the habit is %v", end, h)
 		}
 	}
+}
+
+// The empty line after the first answer belongs to line-end, also if help gets none.
+func TestEmptyLineWithoutHelp(t *testing.T) {
+	address := serve(t, false, func(_ context.Context, conn net.Conn) bool {
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			if lines.Text() != "help" {
+				fmt.Fprint(conn, "cmderr command not supported\n\n")
+			}
+		}
+		return true
+	})
+	if r := runAlone(t, "answers", conform.Options{Address: address, Timeout: time.Second}); r.Status != conform.Passed {
+		t.Error(r.Status, r.Message)
+	}
+}
+
+// Nagle's algorithm holds back the answers to a burst once. Such a server is not slow.
+func TestOneStallIsNoSlowness(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dial := func(context.Context, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			go func() {
+				defer there.Close()
+				for burst := make([]byte, 1<<20); ; {
+					n, err := there.Read(burst)
+					if err != nil {
+						return
+					}
+					<-time.After(47 * time.Millisecond)
+					fmt.Fprint(there, strings.Repeat("supported msg\n", bytes.Count(burst[:n], []byte("\n"))))
+				}
+			}()
+			return here, nil
+		}
+		var takes time.Duration
+		check := *chat.Checks()[0]
+		check.TestServer = func(t *conform.ServerT) { takes = chat.TimeToAnswer(t, t.Dial("alice"), 100_000) }
+		_, err := conform.Run(t.Context(), conform.Server, []*conform.Check{&check}, conform.Options{Dial: dial})
+		if err != nil || takes == 0 || takes > time.Second {
+			t.Error(takes, err)
+		}
+	})
 }
 
 // A short line shows the end of a longer one.
