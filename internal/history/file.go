@@ -166,7 +166,7 @@ func (f *file) prepare() error {
 // sync waits until all changes are on disk. SQLite would do so within a commit, with the file
 // locked, and then write to mapped memory; see awaitDisk.
 //
-// A failure is final. Linux may forget what it could not write, and a checkpoint would then copy
+// A failure is final (decision 63). Linux may forget what it could not write, and a checkpoint would then copy
 // zeros into the file. Only the next start mends the log.
 func (f *file) sync() error {
 	f.syncing.Lock()
