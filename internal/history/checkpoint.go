@@ -6,7 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io"
+	"os"
 	"syscall"
 	"time"
 )
@@ -50,18 +50,22 @@ func (f *file) checkLog() (err error) {
 	return err
 }
 
-// rewriteLog writes the log that the last server has left once more, so that the next sync covers it. The
-// system may have parts of it only in its cache, because the disk has refused them. After a power cut,
-// SQLite would ignore all commits behind such a hole. The caller has locked the file.
-func (f *file) rewriteLog() error {
-	if f.inherited == 0 {
-		return nil
+// distrustCache makes a start read the log from the disk, as after a power cut. The system's cache may
+// have parts that the disk has refused, and new commits would lie behind that hole (decision 63).
+//
+// A large log takes long to read, so it needs a sign of a failure.
+func distrustCache(name string) {
+	if hasLock(name, "-shm", isInUseBySQLite) { // SQLite would not look for the hole, and read it as pages
+		return
 	}
-	_, err := io.Copy(io.NewOffsetWriter(f.log, 0), io.NewSectionReader(f.log, 0, f.inherited))
-	if err == nil || errors.Is(err, syscall.ENOSPC) { // Btrfs needs room for it, and removals must go on
-		f.inherited = 0
+	log, err := os.OpenFile(name+"-wal", os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would block
+	if err != nil {
+		return // there is none, or SQLite reports the reason
 	}
-	return err
+	defer log.Close()
+	if _, unmarked := os.Lstat(name + gapMark); syncData(log) != nil || unmarked == nil || logSize(name) <= logLimit {
+		dropCache(log)
+	}
 }
 
 // reserve gives the file room for all its pages, before a server commits them to the log. On a full

@@ -32,6 +32,9 @@ func writeError(f *os.File) error {
 	return os.NewSyscallError("sync_file_range", err)
 }
 
+// dropCache makes the system forget the pages of a file that it has passed to the disk.
+func dropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) } // it is only advice
+
 // failureByte is the byte of SQLite's log whose lock says that the disk has failed. SQLite locks no part
 // of that file. Unlike a file, a lock needs no working disk, and ends with its program.
 const failureByte = 1 << 43
@@ -47,6 +50,12 @@ func isFailureAnnounced(log *os.File) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: failureByte, Len: 1}
 	err := unix.FcntlFlock(log.Fd(), unix.F_OFD_GETLK, &lock)
 	return err == nil && lock.Type == unix.F_RDLCK && lock.Start == failureByte // not a lock of the whole file
+}
+
+// isInUseBySQLite reports whether a program has the database of a -shm file open. Each holds a lock in it.
+func isInUseBySQLite(shared *os.File) bool {
+	lock := unix.Flock_t{Type: unix.F_WRLCK}
+	return unix.FcntlFlock(shared.Fd(), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
 }
 
 // allocate reserves room for n bytes of a file from an offset, and keeps its size. Only a lack of room

@@ -142,7 +142,7 @@ func ChangeAfter(name string, event func()) (exit func(), err error) {
 	return exit, err
 }
 
-func (f *file) exit() { _, _, _ = f.log.Close(), f.read.Close(), f.write.Close() }
+func (f *file) exit() { _, _, _, _ = f.log.Close(), f.read.Close(), f.write.Close(), f.shared.Close() }
 
 // ShrinkLog is what a server does with a large log of changes.
 func (l *Log) ShrinkLog() { _, _ = l.file.shrinkLog() }

@@ -62,8 +62,10 @@ type file struct {
 	read  *sql.DB
 	// witness is a descriptor of the file for [file.checkWrites], or nil. It is not SQLite's.
 	witness *os.File
-	// inherited is how many bytes of the log a server must still write again; see [file.rewriteLog].
-	inherited int64
+	// shared is such a descriptor of the -shm file, or nil. Closing it drops SQLite's locks; see [lock].
+	shared *os.File
+	// inherited says that the log had changes before the file was opened.
+	inherited bool
 	// present reports whether the name still belongs to this file.
 	present func() error
 	// failedAt is how many parts the index had when mergeShare last failed, or 0. It belongs to the
@@ -94,7 +96,7 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 	case err == nil && info.Size() == 0 && !mayCreate:
 		return nil, errForeign
 	}
-	f := &file{name: name, present: present, retry: retryTime, asking: make(chan struct{}, 1)}
+	f := &file{name: name, present: present, inherited: logSize(name) > 0, retry: retryTime, asking: make(chan struct{}, 1)}
 	// A full temporary folder must not prevent a change.
 	if f.write, err = sql.Open("sqlite", dsn(name, "_txlock=immediate&_pragma=temp_store(MEMORY)")); err != nil {
 		return nil, err
@@ -108,7 +110,7 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 	f.read.SetMaxOpenConns(readers)
 	f.read.SetMaxIdleConns(readers) // opening one again costs more than a look
 	if err := f.prepare(); err != nil {
-		_ = f.close() // the first error says more
+		f.abandon()
 		return nil, err
 	}
 	return f, nil
@@ -159,7 +161,9 @@ func (f *file) prepare() error {
 	if _, err := f.write.Exec("PRAGMA busy_timeout = 0"); err != nil { // see transact
 		return err
 	}
-	f.log, err = os.OpenFile(f.name+"-wal", os.O_RDWR, 0)
+	if f.log, err = os.OpenFile(f.name+"-wal", os.O_RDWR, 0); err == nil && !lockByName {
+		f.shared, err = os.Open(f.name + "-shm")
+	}
 	return err
 }
 
@@ -167,7 +171,7 @@ func (f *file) prepare() error {
 // locked, and then write to mapped memory; see awaitDisk.
 //
 // A failure is final (decision 63). Linux may forget what it could not write, and a checkpoint would then copy
-// zeros into the file. Only the next start mends the log.
+// zeros into the file. Only the next start checks the log again.
 func (f *file) sync() error {
 	f.syncing.Lock()
 	defer f.syncing.Unlock()
@@ -181,14 +185,14 @@ func (f *file) sync() error {
 // and each copy of the log calls it first. It does not wait for the disk.
 //
 // SQLite does not sync a copy that a reader holds back, and never repeats it. Those pages would be lost
-// when it starts the log again. And only a commit of messages syncs the log.
+// when it starts the log again. Only a commit of messages syncs the log, and nothing syncs its index.
 func (f *file) checkWrites() error {
 	if f.witness == nil {
 		return f.syncError()
 	}
 	f.checking.Lock()
 	defer f.checking.Unlock()
-	return f.failForGood(cmp.Or(writeError(f.witness), writeError(f.log)))
+	return f.failForGood(cmp.Or(writeError(f.witness), writeError(f.log), writeError(f.shared)))
 }
 
 // failForGood records a failure of the disk, if err is one. It returns [file.syncError].
@@ -305,9 +309,6 @@ func (f *file) try(do func(*sql.Tx) error) error {
 		return err
 	}
 	if err = cmp.Or(f.checkWrites(), f.checkLog()); err == nil { // first, because do would fail with a vague error
-		err = f.rewriteLog()
-	}
-	if err == nil {
 		err = cmp.Or(do(tx), f.checkLog())
 	}
 	if err == nil {
@@ -346,6 +347,19 @@ func (f *file) close() error {
 	if err := f.checkWrites(); err != nil {
 		return err
 	}
+	defer f.shared.Close()
 	_ = f.log.Close()                                   // nothing was written, or it was never opened
 	return errors.Join(f.read.Close(), f.write.Close()) // the last one takes the log of changes into the file
+}
+
+// abandon closes a file that cannot be used. It leaves an inherited log as it is, because that may belong
+// to another file. So the last connection must be one that cannot write.
+func (f *file) abandon() {
+	if last, err := sql.Open("sqlite", dsn(f.name, "mode=ro")); err == nil {
+		defer last.Close()
+		if f.inherited {
+			_, _ = identify(last) // this connects, even if it fails
+		}
+	}
+	_ = f.close() // the first error says more
 }

@@ -116,7 +116,8 @@ func Open(opts Options) (*Log, error) {
 	}
 	if err := l.open(); err != nil {
 		if hasCode(err, ioError) || hasCode(err, cannotOpen) {
-			err = fmt.Errorf("%w; make sure that the disk has room, and that this user may write the -wal and -shm files", err)
+			err = fmt.Errorf("%w; make sure that the disk has room, and that this user may write the -wal and -shm files. "+
+				"If the disk has failed and works again, restart the machine", err)
 		}
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)
 	}
@@ -145,16 +146,15 @@ func (l *Log) open() (err error) {
 	if l.lock, err = newLock(l.opts.File); err != nil {
 		return err
 	}
-	inherited := logSize(l.lock.name)
+	distrustCache(l.lock.name)
 	if l.file, err = openFile(l.lock.name, true, l.present); err != nil {
 		l.lock.release()
 		return err
 	}
 	l.archive, l.file.data, l.file.witness, l.file.retry = l.file, l.lock.file, l.lock.file, l.opts.retry
-	l.file.inherited = inherited
 	for _, step := range []func() error{l.file.lockLog, l.file.check, l.load, l.watch} {
 		if err := step(); err != nil {
-			_ = l.file.close() // the first error says more
+			l.file.abandon()
 			l.lock.release()
 			return err
 		}

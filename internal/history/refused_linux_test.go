@@ -2,6 +2,7 @@ package history_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -34,6 +35,52 @@ func TestFailedLogIsNoticedInSilence(t *testing.T) {
 			t.Error("the log was copied and deleted:", err)
 		}
 	})
+}
+
+// The system may drop the refused pages of the -shm file. SQLite would then use an older index of its log.
+//
+// Rules: X-4
+func TestFailedIndexOfTheLogIsNoticed(t *testing.T) {
+	onThinVolume(t, func(volume, pool string) {
+		synctest.Test(t, func(t *testing.T) {
+			file, filler := filepath.Join(volume, "h.db"), filepath.Join(pool, "filler")
+			m := open(t, history.Options{File: file})
+			<-time.After(5 * time.Second)
+			shared, err := os.Open(file + "-shm")
+			must(t, err)
+			defer shared.Close()
+			defer m.h.CloseFile()
+			defer m.h.Close(t.Context())
+			_ = os.WriteFile(filler, make([]byte, 8<<20), 0o600) // until the pool is full
+			if shared.Sync() == nil {
+				t.Fatal("the write has not failed in the background")
+			}
+			must(t, os.Remove(filler))
+			if m.say("one").Stored() {
+				t.Error("stored after the failure")
+			}
+		})
+	})
+}
+
+// The last connection would copy the log into a file that it may not belong to, and delete it.
+func TestRefusedStartLeavesTheLog(t *testing.T) {
+	for name, change := range map[string]string{"foreign": "PRAGMA application_id = 7", "damaged": "UPDATE state SET newest = 9223372036854775807"} {
+		t.Run(name, func(t *testing.T) {
+			from, file := stored(t, "one"), newFile(t)
+			defer begin(t, from, change+"; BEGIN")()
+			must(t, errors.Join(copyPart(t, from, file, ""), copyPart(t, from, file, "-wal")))
+			if _, err := history.Open(history.Options{File: file}); err == nil {
+				t.Fatal("it has started")
+			}
+			for _, part := range []string{"", "-wal"} {
+				before, _ := os.ReadFile(from + part)
+				if after, _ := os.ReadFile(file + part); !bytes.Equal(before, after) {
+					t.Errorf("the file%s has changed", part)
+				}
+			}
+		})
+	}
 }
 
 // The log has an error already, and the writer is busy: the operator must still hear what to do.
@@ -84,36 +131,60 @@ func TestFailedDiskIsNotMistakenForDamage(t *testing.T) {
 	})
 }
 
-// A start reads the log from the system's cache. After a crash, SQLite would stop at what the disk lacks.
+// The system's cache may have parts of the log that the disk lacks. After a power cut, SQLite would stop there.
 //
 // Rules: X-4
-func TestStartWritesARefusedLogAgain(t *testing.T) {
+func TestStartReadsARefusedLogFromTheDisk(t *testing.T) {
 	onThinVolume(t, func(volume, pool string) {
 		synctest.Test(t, func(t *testing.T) {
-			from, file, filler := newFile(t), filepath.Join(volume, "h.db"), filepath.Join(pool, "filler")
-			open(t, history.Options{File: from}).say("one").Stored()
-			_, err := copyPart(t, from, file, "")
-			must(t, err)
-			_ = os.WriteFile(filler, make([]byte, 8<<20), 0o600) // until the pool is full
-			inherited, err := copyPart(t, from, file, "-wal")
-			if err == nil {
-				t.Fatal("the write has not failed in the background")
+			file := refusedLog(t, volume, pool)
+			l, err := history.Open(history.Options{File: file})
+			if err != nil { // ext4 may not read such blocks until it is mounted again
+				if _, missing := os.Stat(file + "-wal"); missing != nil || !strings.Contains(err.Error(), "restart the machine") {
+					t.Error(err, missing)
+				}
+				return
 			}
-			must(t, os.Remove(filler))
-			m := open(t, history.Options{File: file})
-			if !m.say("two").Stored() {
-				t.Fatal(m.h.Disk().Err)
-			}
-			must(t, unix.Fadvise(int(m.h.LogFile().Fd()), 0, 0, unix.FADV_DONTNEED))
-			if onDisk, _ := os.ReadFile(file + "-wal"); !bytes.HasPrefix(onDisk, inherited) {
-				t.Error("a message was stored behind a hole")
+			defer l.Close(t.Context())
+			cached, _ := os.ReadFile(file + "-wal")
+			must(t, unix.Fadvise(int(l.LogFile().Fd()), 0, 0, unix.FADV_DONTNEED))
+			if onDisk, _ := os.ReadFile(file + "-wal"); !bytes.Equal(onDisk, cached) {
+				t.Error("the server has started behind a hole")
 			}
 		})
 	})
 }
 
-// copyPart copies one file of a history. It returns the contents, and the disk's answer.
-func copyPart(t *testing.T, from, to, part string) ([]byte, error) {
+// While another program has the file open, SQLite trusts its index of the log. It would read a hole as pages.
+func TestStartKeepsARefusedLogOfAReader(t *testing.T) {
+	onThinVolume(t, func(volume, pool string) {
+		synctest.Test(t, func(t *testing.T) {
+			file := refusedLog(t, volume, pool)
+			defer begin(t, file, "BEGIN; SELECT * FROM state")()
+			open(t, history.Options{File: file})
+			if log, err := os.ReadFile(file + "-wal"); !bytes.Contains(log, []byte("refused")) {
+				t.Error("the log has lost its message:", err)
+			}
+		})
+	})
+}
+
+// refusedLog returns a history whose only message is in a log that the disk has refused.
+func refusedLog(t *testing.T, volume, pool string) (file string) {
+	t.Helper()
+	from, file, filler := newFile(t), filepath.Join(volume, "h.db"), filepath.Join(pool, "filler")
+	open(t, history.Options{File: from}).say("refused").Stored()
+	must(t, copyPart(t, from, file, ""))
+	_ = os.WriteFile(filler, make([]byte, 8<<20), 0o600) // until the pool is full
+	if copyPart(t, from, file, "-wal") == nil {
+		t.Fatal("the write has not failed in the background")
+	}
+	must(t, os.Remove(filler))
+	return file
+}
+
+// copyPart copies one file of a history. It returns the disk's answer.
+func copyPart(t *testing.T, from, to, part string) error {
 	t.Helper()
 	contents, err := os.ReadFile(from + part)
 	must(t, err)
@@ -122,7 +193,7 @@ func copyPart(t *testing.T, from, to, part string) ([]byte, error) {
 	defer f.Close()
 	_, err = f.Write(contents)
 	must(t, err)
-	return contents, f.Sync()
+	return f.Sync()
 }
 
 // Rules: X-7
