@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"syscall"
 	"time"
 )
 
@@ -50,22 +49,28 @@ func (f *file) checkLog() (err error) {
 	return err
 }
 
-// distrustCache makes a start read the log from the disk, as after a power cut. The system's cache may
-// have parts that the disk has refused, and new commits would lie behind that hole (decision 63).
-//
-// A large log takes long to read, so it needs a sign of a failure.
-func distrustCache(name string) {
-	if hasLock(name, "-shm", isInUseBySQLite) { // SQLite would not look for the hole, and read it as pages
-		return
+// doubtLog has [file.mendLog] run before the first change, and at once unless the file is locked. The check
+// of a large file may push the log out of the cache. A large log takes long to read, so it needs a sign of a failure.
+func (f *file) doubtLog() error {
+	_, unmarked := os.Lstat(f.name + gapMark)
+	if f.doubtful = f.inherited && (unmarked == nil || logSize(f.name) <= logLimit); !f.doubtful {
+		return nil
 	}
-	log, err := os.OpenFile(name+"-wal", os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would block
-	if err != nil {
-		return // there is none, or SQLite reports the reason
+	if tx, err := f.write.BeginTx(context.Background(), nil); err == nil {
+		_ = f.mendLog() // the first change tries again, and reports a failure
+		return tx.Rollback()
 	}
-	defer log.Close()
-	if _, unmarked := os.Lstat(name + gapMark); syncData(log) != nil || unmarked == nil || logSize(name) <= logLimit {
-		dropCache(log)
+	return nil
+}
+
+// mendLog writes again what the disk lacks of an inherited log. After a power cut, SQLite would ignore
+// all commits behind such a hole (decision 63). The caller has locked the file.
+func (f *file) mendLog() (err error) {
+	if f.doubtful {
+		err = rewriteRefused(f.log)
+		f.doubtful = err != nil
 	}
+	return err
 }
 
 // reserve gives the file room for all its pages, before a server commits them to the log. On a full

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -32,8 +33,37 @@ func writeError(f *os.File) error {
 	return os.NewSyscallError("sync_file_range", err)
 }
 
-// dropCache makes the system forget the pages of a file that it has passed to the disk.
-func dropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) } // it is only advice
+// rewriteRefused writes those parts of a file again that differ between the system's cache and the disk. It
+// does nothing if the file system cannot read past the cache.
+func rewriteRefused(f *os.File) error {
+	const part = 64 << 10
+	disk, err := os.OpenFile(f.Name(), os.O_RDONLY|syscall.O_DIRECT, 0)
+	if err != nil {
+		return nil
+	}
+	defer disk.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	onDisk, err := unix.Mmap(-1, 0, part, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON) // O_DIRECT wants whole pages
+	if err != nil {
+		return os.NewSyscallError("mmap", err)
+	}
+	defer func() { _ = unix.Munmap(onDisk) }()
+	cached := make([]byte, part)
+	for offset := int64(0); offset < info.Size(); offset += part {
+		n, _ := f.ReadAt(cached, offset) // what cannot be read cannot be saved
+		got, err := unix.Pread(int(disk.Fd()), onDisk, offset)
+		if errors.Is(err, syscall.EINVAL) || got >= n && bytes.Equal(cached[:n], onDisk[:n]) {
+			continue
+		}
+		if _, err := f.WriteAt(cached[:n], offset); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // failureByte is the byte of SQLite's log whose lock says that the disk has failed. SQLite locks no part
 // of that file. Unlike a file, a lock needs no working disk, and ends with its program.
@@ -50,12 +80,6 @@ func isFailureAnnounced(log *os.File) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: failureByte, Len: 1}
 	err := unix.FcntlFlock(log.Fd(), unix.F_OFD_GETLK, &lock)
 	return err == nil && lock.Type == unix.F_RDLCK && lock.Start == failureByte // not a lock of the whole file
-}
-
-// isInUseBySQLite reports whether a program has the database of a -shm file open. Each holds a lock in it.
-func isInUseBySQLite(shared *os.File) bool {
-	lock := unix.Flock_t{Type: unix.F_WRLCK}
-	return unix.FcntlFlock(shared.Fd(), unix.F_OFD_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
 }
 
 // allocate reserves room for n bytes of a file from an offset, and keeps its size. Only a lack of room

@@ -10,14 +10,13 @@ func syncData(f *os.File) error { return f.Sync() }
 // writeError knows failed writes only on Linux.
 func writeError(*os.File) error { return nil }
 
-// dropCache works only on Linux.
-func dropCache(*os.File) {}
+// rewriteRefused works only on Linux.
+func rewriteRefused(*os.File) error { return nil }
 
 // announceFailure tells other programs only on Linux.
 func announceFailure(*os.File) {}
 
 func isFailureAnnounced(*os.File) bool { return false }
-func isInUseBySQLite(*os.File) bool    { return false }
 
 // allocate reserves room only on Linux.
 func allocate(*os.File, int64, int64) error { return nil }

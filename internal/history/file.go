@@ -66,6 +66,8 @@ type file struct {
 	shared *os.File
 	// inherited says that the log had changes before the file was opened.
 	inherited bool
+	// doubtful says that the disk may lack parts of that log. It belongs to who has locked the file.
+	doubtful bool
 	// present reports whether the name still belongs to this file.
 	present func() error
 	// failedAt is how many parts the index had when mergeShare last failed, or 0. It belongs to the
@@ -163,6 +165,7 @@ func (f *file) prepare() error {
 	}
 	if f.log, err = os.OpenFile(f.name+"-wal", os.O_RDWR, 0); err == nil && !lockByName {
 		f.shared, err = os.Open(f.name + "-shm")
+		_ = writeError(f.shared) // an earlier one: SQLite has rebuilt the file, or a server knows of it
 	}
 	return err
 }
@@ -171,7 +174,7 @@ func (f *file) prepare() error {
 // locked, and then write to mapped memory; see awaitDisk.
 //
 // A failure is final (decision 63). Linux may forget what it could not write, and a checkpoint would then copy
-// zeros into the file. Only the next start checks the log again.
+// zeros into the file. Only the next start mends the log.
 func (f *file) sync() error {
 	f.syncing.Lock()
 	defer f.syncing.Unlock()
@@ -309,6 +312,9 @@ func (f *file) try(do func(*sql.Tx) error) error {
 		return err
 	}
 	if err = cmp.Or(f.checkWrites(), f.checkLog()); err == nil { // first, because do would fail with a vague error
+		err = f.mendLog()
+	}
+	if err == nil {
 		err = cmp.Or(do(tx), f.checkLog())
 	}
 	if err == nil {

@@ -146,13 +146,12 @@ func (l *Log) open() (err error) {
 	if l.lock, err = newLock(l.opts.File); err != nil {
 		return err
 	}
-	distrustCache(l.lock.name)
 	if l.file, err = openFile(l.lock.name, true, l.present); err != nil {
 		l.lock.release()
 		return err
 	}
 	l.archive, l.file.data, l.file.witness, l.file.retry = l.file, l.lock.file, l.lock.file, l.opts.retry
-	for _, step := range []func() error{l.file.lockLog, l.file.check, l.load, l.watch} {
+	for _, step := range []func() error{l.file.lockLog, l.file.doubtLog, l.file.check, l.load, l.watch} {
 		if err := step(); err != nil {
 			l.file.abandon()
 			l.lock.release()

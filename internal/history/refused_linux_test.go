@@ -134,38 +134,40 @@ func TestFailedDiskIsNotMistakenForDamage(t *testing.T) {
 // The system's cache may have parts of the log that the disk lacks. After a power cut, SQLite would stop there.
 //
 // Rules: X-4
-func TestStartReadsARefusedLogFromTheDisk(t *testing.T) {
+func TestStartMendsARefusedLog(t *testing.T) {
 	onThinVolume(t, func(volume, pool string) {
 		synctest.Test(t, func(t *testing.T) {
 			file := refusedLog(t, volume, pool)
-			l, err := history.Open(history.Options{File: file})
-			if err != nil { // ext4 may not read such blocks until it is mounted again
-				if _, missing := os.Stat(file + "-wal"); missing != nil || !strings.Contains(err.Error(), "restart the machine") {
-					t.Error(err, missing)
-				}
-				return
+			m := open(t, history.Options{File: file})
+			if !m.say("two").Stored() {
+				t.Fatal(m.h.Disk().Err)
 			}
-			defer l.Close(t.Context())
 			cached, _ := os.ReadFile(file + "-wal")
-			must(t, unix.Fadvise(int(l.LogFile().Fd()), 0, 0, unix.FADV_DONTNEED))
-			if onDisk, _ := os.ReadFile(file + "-wal"); !bytes.Equal(onDisk, cached) {
-				t.Error("the server has started behind a hole")
+			must(t, unix.Fadvise(int(m.h.LogFile().Fd()), 0, 0, unix.FADV_DONTNEED))
+			if onDisk, _ := os.ReadFile(file + "-wal"); !bytes.Equal(onDisk, cached) || !bytes.Contains(onDisk, []byte("refused")) {
+				t.Error("a message was stored behind a hole, or the log was cut there")
 			}
 		})
 	})
 }
 
-// While another program has the file open, SQLite trusts its index of the log. It would read a hole as pages.
-func TestStartKeepsARefusedLogOfAReader(t *testing.T) {
+// SQLite rebuilds the -shm file, so a failure from before the start does no harm.
+func TestStartAfterARefusedIndexOfTheLog(t *testing.T) {
 	onThinVolume(t, func(volume, pool string) {
-		synctest.Test(t, func(t *testing.T) {
-			file := refusedLog(t, volume, pool)
-			defer begin(t, file, "BEGIN; SELECT * FROM state")()
-			open(t, history.Options{File: file})
-			if log, err := os.ReadFile(file + "-wal"); !bytes.Contains(log, []byte("refused")) {
-				t.Error("the log has lost its message:", err)
-			}
-		})
+		file, filler := filepath.Join(volume, "h.db"), filepath.Join(pool, "filler")
+		open(t, history.Options{File: file}).h.Close(t.Context())
+		shared, err := os.Create(file + "-shm")
+		must(t, err)
+		defer shared.Close()
+		must(t, shared.Sync())
+		_ = os.WriteFile(filler, make([]byte, 8<<20), 0o600) // until the pool is full
+		_, err = shared.Write(make([]byte, 32<<10))
+		must(t, errors.Join(err, unix.SyncFileRange(int(shared.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE)))
+		_ = unix.Syncfs(int(shared.Fd())) // it waits, and leaves the failure for the next descriptor
+		must(t, os.Remove(filler))
+		if m := open(t, history.Options{File: file}); !m.say("one").Stored() {
+			t.Error(m.h.Disk().Err)
+		}
 	})
 }
 
