@@ -36,7 +36,7 @@ func writeError(f *os.File) error {
 // rewriteRefused writes those parts of a file again that differ between the system's cache and the disk. It
 // does nothing if the file system cannot read past the cache.
 func rewriteRefused(f *os.File) error {
-	const part = 64 << 10
+	const part = 1 << 20 // the system does not read ahead
 	disk, err := os.OpenFile(f.Name(), os.O_RDONLY|syscall.O_DIRECT, 0)
 	if err != nil {
 		return nil

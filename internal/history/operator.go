@@ -237,7 +237,13 @@ func readWrite(name string, do func(*file) error) error {
 		return err
 	}
 	f.witness = witness
-	if err = do(f); f.present() != nil {
+	if !isHeld(name, "-wal") { // a server has done it
+		err = f.doubtLog()
+	}
+	if err == nil {
+		err = do(f)
+	}
+	if f.present() != nil {
 		err = errors.Join(errMoved, f.emptyLog()) // see [Log.secureLog]
 	}
 	if closing := f.close(); !errors.Is(err, closing) { // both report a failed disk

@@ -151,6 +151,23 @@ func TestStartMendsARefusedLog(t *testing.T) {
 	})
 }
 
+// Otherwise a command would copy pages from behind the hole, and a later start would undo a part of that.
+func TestCommandMendsARefusedLog(t *testing.T) {
+	onThinVolume(t, func(volume, pool string) {
+		file := refusedLog(t, volume, pool)
+		_, err := history.ChangeAfter(file, func() {
+			log, err := os.Open(file + "-wal")
+			must(t, err)
+			defer log.Close()
+			must(t, errors.Join(log.Sync(), unix.Fadvise(int(log.Fd()), 0, 0, unix.FADV_DONTNEED)))
+			if onDisk, _ := os.ReadFile(log.Name()); !bytes.Contains(onDisk, []byte("refused")) {
+				t.Error("the disk still lacks the log")
+			}
+		})
+		must(t, err)
+	})
+}
+
 // SQLite rebuilds the -shm file, so a failure from before the start does no harm.
 func TestStartAfterARefusedIndexOfTheLog(t *testing.T) {
 	onThinVolume(t, func(volume, pool string) {
