@@ -111,8 +111,9 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 	f.write.SetMaxOpenConns(1)
 	f.read.SetMaxOpenConns(readers)
 	f.read.SetMaxIdleConns(readers) // opening one again costs more than a look
+	defer f.keepLog()()
 	if err := f.prepare(); err != nil {
-		f.abandon()
+		_ = f.close() // the first error says more
 		return nil, err
 	}
 	return f, nil
@@ -358,14 +359,15 @@ func (f *file) close() error {
 	return errors.Join(f.read.Close(), f.write.Close()) // the last one takes the log of changes into the file
 }
 
-// abandon closes a file that cannot be used. It leaves an inherited log as it is, because that may belong
-// to another file. So the last connection must be one that cannot write.
-func (f *file) abandon() {
-	if last, err := sql.Open("sqlite", dsn(f.name, "mode=ro")); err == nil {
-		defer last.Close()
-		if f.inherited {
-			_, _ = identify(last) // this connects, even if it fails
-		}
+// keepLog leaves an inherited log as it is until release, because after a failed start that log may belong
+// to another file. SQLite's last connection would copy and delete it, unless that one cannot write.
+func (f *file) keepLog() (release func()) {
+	last, err := sql.Open("sqlite", fmt.Sprintf("%s?mode=ro&_pragma=busy_timeout(%d)", uri(f.name), startTime.Milliseconds()))
+	if err != nil {
+		return func() {}
 	}
-	_ = f.close() // the first error says more
+	if f.inherited {
+		_, _ = last.Exec("PRAGMA user_version") // unlike the pragmas of dsn, it needs no list of tables
+	}
+	return func() { _ = last.Close() }
 }

@@ -65,7 +65,11 @@ func TestFailedIndexOfTheLogIsNoticed(t *testing.T) {
 
 // The last connection would copy the log into a file that it may not belong to, and delete it.
 func TestRefusedStartLeavesTheLog(t *testing.T) {
-	for name, change := range map[string]string{"foreign": "PRAGMA application_id = 7", "damaged": "UPDATE state SET newest = 9223372036854775807"} {
+	for name, change := range map[string]string{
+		"foreign":           "PRAGMA application_id = 7",
+		"damaged":           "UPDATE state SET newest = 9223372036854775807",
+		"no list of tables": "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = 'CREATE nonsense' WHERE name = 'state'",
+	} {
 		t.Run(name, func(t *testing.T) {
 			from, file := stored(t, "one"), newFile(t)
 			defer begin(t, from, change+"; BEGIN")()
