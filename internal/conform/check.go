@@ -54,15 +54,15 @@ type Check struct {
 	Phase  Phase
 	Step   int    // the first step of the assignment to which it applies
 	Until  int    // the last such step; 0 is no end
-	Points int    // 0 if the assignment calls it optional
+	Points int    // 0 if the assignment calls it optional, or if it is Unrewarded
 	Title  string // what a correct program does: a sentence without a full stop
 	Hint   string // the most common cause of a failure
 	Strict bool   // runs in [DialectParley] only, because the assignment does not require it
 	Access Access
 	Needs  []string // the ids of checks without which this one means nothing
 
-	// Unrewarded marks the checks of a part that the assignment does not even suggest. They earn
-	// nothing if a course gives points for optional parts.
+	// Unrewarded marks the checks of a part that the assignment does not even suggest, and those
+	// that find a mistake only by chance. They earn nothing even if a course sets their step's points.
 	Unrewarded bool
 
 	// Vital marks the check, at most one of a target, that shows whether a server still

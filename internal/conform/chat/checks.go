@@ -19,7 +19,7 @@ func Checks() []*conform.Check {
 	for i, c := range all {
 		complete := *c
 		complete.Target = conform.Server
-		complete.Unrewarded = slices.Contains(modes, c)
+		complete.Unrewarded = c.Unrewarded || slices.Contains(modes, c)
 		complete.Needs = slices.Concat(before(c.ID), c.Needs)
 		if slices.Contains(c.Needs, "msg-reaches-others") && !slices.Contains(c.Needs, "msg-answered") {
 			complete.Needs = append(complete.Needs, "msg-answered") // finds out first which answers are missing

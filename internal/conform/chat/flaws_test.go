@@ -44,6 +44,15 @@ func TestStudentsServerPasses(t *testing.T) {
 	}
 }
 
+// Identical servers with a race for names must get the same grade (decision 64).
+func TestNameRaceDecidesNoPoints(t *testing.T) {
+	for _, c := range chat.Checks() {
+		if c.ID == "name-race" && (c.Points > 0 || !c.Unrewarded) || slices.Contains(c.Needs, "name-race") {
+			t.Errorf("the points of %s depend on chance", c.ID)
+		}
+	}
+}
+
 // A course may reward optional parts, so a server must not pass their checks without them.
 func TestBareServerPassesNothingOptional(t *testing.T) {
 	opts := conform.Options{Address: startWrong(t, "bare"), SpamBlock: block}

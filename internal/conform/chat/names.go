@@ -64,7 +64,7 @@ var names = []*conform.Check{
 		TestServer: nameLength,
 	},
 	{
-		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 2, Wave: 2,
+		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 4, Wave: 2,
 		Title:      "A name that another client has is refused with `" + inUse + "`",
 		Hint:       "Before you assign a name, compare it with the names of all clients.",
 		Needs:      []string{"login"},
@@ -113,7 +113,7 @@ var names = []*conform.Check{
 		TestServer: failedLoginChangesNothing,
 	},
 	{
-		ID: "name-race", Rule: proto.P26, Phase: conform.Alone, Step: loginFrom, Points: 2,
+		ID: "name-race", Rule: proto.P26, Phase: conform.Alone, Step: loginFrom, Unrewarded: true, // decision 64
 		Title:      "If twenty clients request the same name at once, exactly one gets it",
 		Hint:       "Checking and taking a name must be one atomic step: do both under the same lock, or use putIfAbsent.",
 		Needs:      []string{"name-taken"},
