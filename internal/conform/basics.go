@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -17,7 +18,7 @@ import (
 type Greeting struct {
 	Text string // empty if nothing comes
 
-	lines  int
+	lines  []string
 	prompt string // the part without an LF
 }
 
@@ -30,13 +31,13 @@ const (
 // Greeting reads until nothing comes for [Silence]. It does not judge whether the
 // connection ends.
 func (p *Peer) Greeting() (g Greeting) {
-	for g.lines < maxGreeting && len(g.Text) < maxGreetingBytes {
+	for len(g.lines) < maxGreeting && len(g.Text) < maxGreetingBytes {
 		line, ok := p.Line(Silence)
 		if !ok {
 			break
 		}
 		g.Text += line + "\n"
-		g.lines++
+		g.lines = append(g.lines, line)
 	}
 	if part := p.Pending(); !p.t.isForeign(part) {
 		g.prompt = part
@@ -63,11 +64,11 @@ func (t *ServerT) AllowForStart() {
 
 // IsLike reports whether both greetings have the same shape, in any words.
 func (g Greeting) IsLike(other Greeting) bool {
-	return g.lines == other.lines && g.prompt == other.prompt
+	return len(g.lines) == len(other.lines) && g.prompt == other.prompt
 }
 
 // HasLine reports whether a client would take something for a line.
-func (g Greeting) HasLine() bool { return g.lines > 0 }
+func (g Greeting) HasLine() bool { return len(g.lines) > 0 }
 
 // WithoutPrompts removes the greeting's prompt from the start of a line, however often it is there.
 func (g Greeting) WithoutPrompts(line string) string {
@@ -79,13 +80,13 @@ func (g Greeting) WithoutPrompts(line string) string {
 
 // Habit returns what to overlook if every client gets this greeting.
 func (g Greeting) Habit() Habit {
-	h := Habit{First: g.lines}
+	h := Habit{First: slices.Clone(g.lines)}
 	var says []string
 	switch {
-	case g.lines == 1:
+	case len(g.lines) == 1:
 		says = append(says, "the first line of each connection")
-	case g.lines > 1:
-		says = append(says, fmt.Sprintf("the first %d lines of each connection", g.lines))
+	case len(g.lines) > 1:
+		says = append(says, fmt.Sprintf("the first %d lines of each connection", len(g.lines)))
 	}
 	if g.prompt != "" {
 		says = append(says, fmt.Sprintf("the prompt %s before a line", Quote(g.prompt)))

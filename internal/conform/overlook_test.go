@@ -92,6 +92,18 @@ func TestOverlook(t *testing.T) {
 	}
 }
 
+// The empty line of a notice must not count as a line of the greeting that follows it.
+func TestNoticeBeforeTheGreeting(t *testing.T) {
+	greets := check("greeting", func(t *conform.ServerT) {
+		t.Overlook(conform.Habit{First: []string{"hello", ""}, Drop: conform.Exactly("bob has left").Is})
+		t.Fail(conform.ExtraLine, "nothing", "a greeting")
+	})
+	address := serveFirst(t, "bob has left\n\nbob has left\n\nhello\n\n", polite(map[string]string{"well?": "yes\n"}))
+	if r := run(t, address, greets, asks("greeting")).Results[1]; r.Status != conform.Passed {
+		t.Error(r.Status, r.Message)
+	}
+}
+
 func TestGreetingHasFewBytes(t *testing.T) {
 	size := 0
 	run(t, serveFirst(t, strings.Repeat(strings.Repeat("x", 9999)+"\n", 50), polite(nil)), check("greeting", func(t *conform.ServerT) {
@@ -115,7 +127,7 @@ func TestNothingToOverlook(t *testing.T) {
 
 // If a check passes, nothing is overlooked.
 func TestOverlookAndPass(t *testing.T) {
-	right := check("right", func(t *conform.ServerT) { t.Overlook(conform.Habit{First: 1}) })
+	right := check("right", func(t *conform.ServerT) { t.Overlook(conform.Habit{First: []string{"hello"}}) })
 	report := run(t, serve(t, polite(map[string]string{"well?": "yes\n"})), right, asks("right"))
 	if got := report.Results[1]; got.Status != conform.Passed || len(report.Overlooked) != 0 {
 		t.Errorf("%s: %s; overlooked: %v", got.Status, got.Message, report.Overlooked)
@@ -230,7 +242,7 @@ func TestRepeatSeesItsOwnMistake(t *testing.T) {
 // Without the line end that a later check has found, the repeat would take the greeting for a prompt.
 func TestRepeatKnowsTheLineEnd(t *testing.T) {
 	address := serveFirst(t, "hello\r", func(string) string { return "cmderr command not supported\r" })
-	if h := run(t, address, greeting(), lineEnd()).Results[0].Habit; h == nil || h.First != 1 {
+	if h := run(t, address, greeting(), lineEnd()).Results[0].Habit; h == nil || len(h.First) != 1 {
 		t.Errorf("the habit is %v", h)
 	}
 }

@@ -292,8 +292,10 @@ func (p *Peer) overlook(line string) (corrected string, counts bool) {
 		switch {
 		case h.Drop != nil && h.Drop(line): // a notice may come before the greeting
 			return "", false
-		case p.first < h.First && !p.t.isForeign(line):
-			p.first++
+		case p.first < len(h.First) && !p.t.isForeign(line):
+			if !isEmpty(line) || isEmpty(h.First[p.first]) { // such a notice may end with an empty line
+				p.first++
+			}
 			return "", false
 		case h.Read != nil:
 			line = h.Read(line)

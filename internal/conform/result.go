@@ -224,7 +224,7 @@ func (r *Result) Rules() []proto.Rule { return append([]proto.Rule{r.Check.Rule}
 // mistake, so that it neither hides nor causes other failures.
 type Habit struct {
 	Says  string                   // what is overlooked: "the CR at the end of each line"
-	First int                      // number of lines to drop on each connection, messages of others not counted
+	First []string                 // lines to drop on each connection, in any words; messages of others do not count
 	Drop  func(line string) bool   // reports which lines to drop; may be nil
 	Read  func(line string) string // corrects a line, complete or not; may be nil
 

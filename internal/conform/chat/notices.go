@@ -87,7 +87,7 @@ func withNotices(g conform.Greeting, notices []string) conform.Habit {
 		return shapes[shapeOf(line)] ||
 			!otherAnswer.MatchString(line) && slices.ContainsFunc(variantsOf(line), func(v string) bool { return variants[v] })
 	}
-	h.First = keptLines(h, conform.Greeting{Text: g.Text[:strings.LastIndexByte(g.Text, '\n')+1]}) // without the prompt
+	h.First = slices.DeleteFunc(h.First, h.Drop)
 	return h
 }
 

@@ -244,7 +244,7 @@ func TestDetail(t *testing.T) {
 	}
 }
 
-var greeting = conform.Overlooked{Check: "no-greeting", Habit: &conform.Habit{Says: "the first line of each connection", First: 1}}
+var greeting = conform.Overlooked{Check: "no-greeting", Habit: &conform.Habit{Says: "the first line of each connection", First: []string{"hello"}}}
 
 // A report mentions overlooked mistakes, with less detail if so requested.
 func TestOverlooked(t *testing.T) {

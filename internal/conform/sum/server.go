@@ -73,7 +73,7 @@ func speaksSecond(t *conform.ServerT) {
 		got += ", and after an answer " + quoted
 		habit.Says += ", and each line of " + quoted
 		habit.Drop = func(line string) bool { return slices.Contains(prompt, line) }
-		habit.First = len(slices.DeleteFunc(strings.Split(strings.TrimSuffix(first.Text, "\n"), "\n"), habit.Drop))
+		habit.First = slices.DeleteFunc(habit.First, habit.Drop)
 	}
 	var second conform.Greeting // stays empty if the server has no threads, or no loop
 	t.Manages(func() { second = t.Dial("bob").Greeting() })
