@@ -94,7 +94,8 @@ func Scrub(ctx context.Context, name string) error {
 		return err
 	}
 	if err := vacuum(ctx, name); err != nil && !errors.Is(err, ErrInUse) {
-		return fmt.Errorf("history file %s: the messages are erased, but gaps in the file may still have pieces of them: %w", name, err)
+		return fmt.Errorf("history file %s: the messages are erased, but gaps in the file may still have pieces of them: %w; "+
+			"correct that, and erase again", name, err)
 	}
 	return nil
 }
