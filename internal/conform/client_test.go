@@ -325,6 +325,46 @@ func TestFourCopiesAtOnce(t *testing.T) {
 	})
 }
 
+// A NUL shows only in front of the next line, so many checks can meet it. Their speed must not decide which fails.
+func TestFirstCheckPaysForANUL(t *testing.T) {
+	program := scripted(func(p *scriptedProgram) {
+		if conn, err := net.Dial("tcp", p.address); err == nil {
+			defer conn.Close()
+			fmt.Fprint(conn, "\x00hello\n")
+			<-p.stopped
+		}
+	})
+	for slow := range 3 {
+		var others sync.WaitGroup
+		others.Add(2)
+		var checks []*conform.Check
+		for i := range 3 {
+			done := sync.OnceFunc(others.Done)
+			checks = append(checks, &conform.Check{
+				ID: fmt.Sprint("client-", i), Rule: "P-1", Target: conform.Client, Step: 1, Title: "client",
+				TestClient: func(t *conform.ClientT) {
+					if i == slow {
+						others.Wait()
+					} else {
+						defer done()
+					}
+					t.StartProgram()
+					t.Accept("client").ExpectLine("hello")
+				},
+			})
+		}
+		report, err := conform.Run(t.Context(), conform.Client, checks, conform.Options{Programs: program})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, r := range report.Results {
+			if (r.Status == conform.Passed) != (i > 0) {
+				t.Errorf("with client-%d last, %s has %s: %s", slow, r.Check.ID, r.Status, r.Message)
+			}
+		}
+	}
+}
+
 // That is not the client's fault, so the run has no verdict.
 func TestCheckerLosesItsPort(t *testing.T) {
 	address := make(chan string, 1)

@@ -203,6 +203,13 @@ func (r *Result) blameInvisible() {
 	}
 }
 
+// gotInvisible reports whether the program has sent one of those marks.
+func (r *Result) gotInvisible() bool {
+	return slices.ContainsFunc(r.Events, func(e record.Event) bool {
+		return e.Kind == record.Received && strings.ContainsAny(e.Data, BOM+"\x00")
+	})
+}
+
 // quotes reports whether the message has output that begins with a mark which the check has not sent.
 func (r *Result) quotes(mark string) bool {
 	start := strings.TrimSuffix(Quote(mark), `"`)

@@ -24,7 +24,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 	}
 	opts = opts.orDefaults()
 	r := &run{
-		target: target, opts: &opts, checks: checks, host: host{program: opts.Server},
+		target: target, opts: &opts, checks: checks, waves: wavesOf(checks), host: host{program: opts.Server},
 		ended: make(map[string]chan struct{}), results: make(map[string]Result),
 	}
 	defer r.clock.start()()
@@ -71,6 +71,7 @@ type run struct {
 	target Target
 	opts   *Options
 	checks []*Check // in their order
+	waves  [][]*Check
 	host   host
 	alone  atomic.Bool // only one check runs at a time; an abandoned check may still read it
 	clock  clock
@@ -103,85 +104,6 @@ type run struct {
 	died    string // how a server that was started again has died
 	harmed  string // why checks that need the vital one cannot run
 	broken  string // why the run ended early
-}
-
-// together runs those of checks that may run in parallel.
-func (r *run) together(checks []*Check) {
-	r.alone.Store(false)
-	defer r.alone.Store(true)
-	for _, c := range checks {
-		if c.Phase == Together {
-			r.ended[c.ID] = make(chan struct{})
-		}
-	}
-	waves := [][]*Check{
-		WithNeeds(r.checks, func(c *Check) bool { return c.Vital }),
-		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 1 }),
-		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 2 }),
-		WithNeeds(r.checks, func(c *Check) bool { return c.Wave == 3 }),
-	}
-	slots := make(chan struct{}, r.workers())
-	var all sync.WaitGroup
-	for _, c := range checks {
-		if c.Phase != Together {
-			continue
-		}
-		all.Go(func() {
-			for _, id := range awaited(c, waves) {
-				if ended, ok := r.ended[id]; ok {
-					<-ended
-				}
-			}
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			r.one(c)
-		})
-	}
-	all.Wait()
-	r.checkAlive(nil)
-}
-
-// awaited returns the checks that must end before c begins: those that it needs, and the waves before its own.
-func awaited(c *Check, waves [][]*Check) []string {
-	ids := slices.Clone(c.Needs)
-	for _, wave := range waves {
-		if slices.Contains(wave, c) {
-			break
-		}
-		for _, earlier := range wave {
-			ids = append(ids, earlier.ID)
-		}
-	}
-	return ids
-}
-
-// workers returns how many checks run in parallel: fewer if each starts a program on this
-// machine.
-func (r *run) workers() int {
-	switch {
-	case r.opts.Programs == nil:
-		return r.opts.Workers
-	case !r.opts.Programs.Together():
-		return 1
-	}
-	return min(r.opts.Workers, maxCopies)
-}
-
-// maxCopies is how many copies of a client run at once. They share the limits of a sandbox, so a
-// number that depends on the machine would change grades.
-const maxCopies = 4
-
-// one runs a check and stores its result. It announces the result unless that may still
-// change.
-func (r *run) one(c *Check) {
-	result := r.attempt(c, c.ID)
-	r.store(&result)
-	if ended, ok := r.ended[c.ID]; ok {
-		close(ended)
-	}
-	if !r.isDoubtful(&result) {
-		r.announce(&result)
-	}
 }
 
 // oneAlone is one for a check that runs alone. If it fails and the bytes do not prove why, it
@@ -404,13 +326,16 @@ func (r *run) execute(c *Check, stream string) (result Result) {
 
 // overlooked returns the habits found so far, in the order of the checks. It omits those of the check
 // except and of the checks that depend on it. They would hide its own mistake from a repeat. But it
-// needs their line end, to read any line.
+// needs their line end, to read any line. A check of a client gets no habit of a later one.
 func (r *run) overlooked(except string) (all []Overlooked) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.checks {
 		habit := r.results[c.ID].Habit
-		if habit != nil && c.ID != except && (habit.Delimiter != 0 || !r.dependsOn(c, except)) {
+		if habit == nil || c.ID == except || c.TestClient != nil && except != "" && r.isEarlier(except, c.ID) {
+			continue
+		}
+		if habit.Delimiter != 0 || !r.dependsOn(c, except) {
 			all = append(all, Overlooked{c.ID, habit})
 		}
 	}

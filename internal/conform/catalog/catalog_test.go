@@ -64,6 +64,8 @@ func TestNeeds(t *testing.T) {
 					t.Errorf("%s: %s needs the unknown check %s", target, c.ID, id)
 				case need.Phase > c.Phase, need.Phase == c.Phase && c.Phase != conform.Together && slices.Contains(checks[i:], need):
 					t.Errorf("%s: %s needs %s, which runs later", target, c.ID, id)
+				case c.TestClient != nil && slices.Contains(checks[i:], need):
+					t.Errorf("%s: %s needs the later check %s, which may wait for it", target, c.ID, id)
 				case waitsFor(byID, need, c.ID):
 					t.Errorf("%s: %s and %s need each other", target, c.ID, id)
 				}

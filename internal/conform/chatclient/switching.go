@@ -11,7 +11,7 @@ import (
 func switching() []*conform.Check {
 	return []*conform.Check{
 		{
-			ID: syncID, Rule: proto.P41, Step: stepSync, Points: 3, Needs: needConnect, TestClient: sync,
+			ID: syncID, Rule: proto.P41, Step: stepSync, Points: 3, Wave: 1, Needs: needConnect, TestClient: sync,
 			Title: "After connecting, the client sends “sync” before anything else",
 			Hint:  "The client does not send “sync”, forgets the line feed, or does not flush its writer. Without “sync”, the server sends messages at any time.",
 		},

@@ -6,6 +6,7 @@ import (
 
 	"parley/internal/conform"
 	"parley/internal/conform/drive"
+	"parley/internal/conform/record"
 	"parley/internal/conform/zoo"
 )
 
@@ -44,5 +45,21 @@ func TestVariants(t *testing.T) {
 			reached, total := report.Points()
 			t.Logf("%d of %d points", reached, total)
 		})
+	}
+}
+
+// Otherwise the order of the checks would decide whether such a client gets an answer that it has not asked for.
+func TestMissingSyncIsKnownFirst(t *testing.T) {
+	t.Parallel()
+	m, err := zoo.Find("client-without-sync")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range run(t, m, conform.Options{Only: []string{"client-disconnect", m.Check}}).Results {
+		for _, e := range r.Events {
+			if r.Check.ID == "client-disconnect" && e.Kind == record.Sent {
+				t.Errorf("it was sent %q", e.Data)
+			}
+		}
 	}
 }

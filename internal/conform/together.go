@@ -1,0 +1,117 @@
+package conform
+
+import (
+	"slices"
+	"sync"
+)
+
+// together runs those of checks that may run in parallel.
+func (r *run) together(checks []*Check) {
+	r.alone.Store(false)
+	defer r.alone.Store(true)
+	for _, c := range checks {
+		if c.Phase == Together {
+			r.ended[c.ID] = make(chan struct{})
+		}
+	}
+	slots := make(chan struct{}, r.workers())
+	var all sync.WaitGroup
+	for _, c := range checks {
+		if c.Phase != Together {
+			continue
+		}
+		all.Go(func() {
+			for _, id := range awaited(c, r.waves) {
+				if ended, ok := r.ended[id]; ok {
+					<-ended
+				}
+			}
+			r.one(c, slots)
+		})
+	}
+	all.Wait()
+	r.checkAlive(nil)
+}
+
+// wavesOf returns the groups of checks that run before the rest; see [Check.Wave].
+func wavesOf(checks []*Check) [][]*Check {
+	return [][]*Check{
+		WithNeeds(checks, func(c *Check) bool { return c.Vital }),
+		WithNeeds(checks, func(c *Check) bool { return c.Wave == 1 }),
+		WithNeeds(checks, func(c *Check) bool { return c.Wave == 2 }),
+		WithNeeds(checks, func(c *Check) bool { return c.Wave == 3 }),
+	}
+}
+
+// awaited returns the checks that must end before c begins: those that it needs, and the waves before its own.
+func awaited(c *Check, waves [][]*Check) []string {
+	ids := slices.Clone(c.Needs)
+	for _, wave := range waves {
+		if slices.Contains(wave, c) {
+			break
+		}
+		for _, earlier := range wave {
+			ids = append(ids, earlier.ID)
+		}
+	}
+	return ids
+}
+
+// workers returns how many checks run in parallel: fewer if each starts a program on this
+// machine.
+func (r *run) workers() int {
+	switch {
+	case r.opts.Programs == nil:
+		return r.opts.Workers
+	case !r.opts.Programs.Together():
+		return 1
+	}
+	return min(r.opts.Workers, maxCopies)
+}
+
+// maxCopies is how many copies of a client run at once. They share the limits of a sandbox, so a
+// number that depends on the machine would change grades.
+const maxCopies = 4
+
+// one runs a check when one of slots is free, and stores its result. It announces the result unless
+// that may still change.
+func (r *run) one(c *Check, slots chan struct{}) {
+	attempt := func(stream string) Result {
+		slots <- struct{}{}
+		defer func() { <-slots }()
+		return r.attempt(c, stream)
+	}
+	result := attempt(c.ID)
+	if r.hasMissedHabit(&result) {
+		result = attempt(c.ID + " with the habit")
+	}
+	r.store(&result)
+	if ended, ok := r.ended[c.ID]; ok {
+		close(ended)
+	}
+	if !r.isDoubtful(&result) {
+		r.announce(&result)
+	}
+}
+
+// hasMissedHabit reports whether a check of a client has met an invisible mark that an earlier check has
+// named meanwhile. It waits for all earlier checks. So the same check pays for that mistake, whichever has met it first.
+func (r *run) hasMissedHabit(result *Result) bool {
+	c := result.Check
+	if c.TestClient == nil || result.isRight() || !result.gotInvisible() {
+		return false
+	}
+	for id, ended := range r.ended {
+		if r.isEarlier(id, c.ID) {
+			<-ended
+		}
+	}
+	return len(r.overlooked(c.ID)) > result.overlooked && !r.isOver()
+}
+
+// isEarlier orders the checks by their waves, and then as in the report. No check of a client awaits a later one.
+func (r *run) isEarlier(id, other string) bool {
+	order := slices.Concat(slices.Concat(r.waves...), r.checks)
+	place := func(id string) int { return slices.IndexFunc(order, func(c *Check) bool { return c.ID == id }) }
+	return place(id) < place(other)
+}
