@@ -111,9 +111,7 @@ func openFile(name string, mayCreate bool, present func() error) (*file, error) 
 	f.write.SetMaxOpenConns(1)
 	f.read.SetMaxOpenConns(readers)
 	f.read.SetMaxIdleConns(readers) // opening one again costs more than a look
-	defer f.keepLog()()
-	if err := f.prepare(); err != nil {
-		_ = f.close() // the first error says more
+	if err := f.admit(f.prepare); err != nil {
 		return nil, err
 	}
 	return f, nil
@@ -220,11 +218,11 @@ func (f *file) syncError() error {
 	return err
 }
 
-// check looks for damage in the messages: a server must not write to a damaged file.
+// check looks for damage in the messages: a change could make it worse.
 func (f *file) check() error {
-	if f.data != nil {
+	if f.witness != nil {
 		// This fills the system's cache. SQLite reads single pages, which took minutes on a slow disk.
-		_, _ = io.Copy(io.Discard, io.NewSectionReader(f.data, 0, math.MaxInt64)) // SQLite reports a failure
+		_, _ = io.Copy(io.Discard, io.NewSectionReader(f.witness, 0, math.MaxInt64)) // SQLite reports a failure
 	}
 	var found string
 	if err := f.read.QueryRow("PRAGMA quick_check(message)").Scan(&found); err != nil {
@@ -359,15 +357,23 @@ func (f *file) close() error {
 	return errors.Join(f.read.Close(), f.write.Close()) // the last one takes the log of changes into the file
 }
 
-// keepLog leaves an inherited log as it is until release, because after a failed start that log may belong
-// to another file. SQLite's last connection would copy and delete it, unless that one cannot write.
-func (f *file) keepLog() (release func()) {
-	last, err := sql.Open("sqlite", fmt.Sprintf("%s?mode=ro&_pragma=busy_timeout(%d)", uri(f.name), startTime.Milliseconds()))
-	if err != nil {
-		return func() {}
-	}
+// admit runs steps that may refuse the file, and closes it if one does. An inherited log then stays as it
+// is, because it may belong to another file. SQLite's last connection would copy and delete it, unless
+// that one cannot write.
+func (f *file) admit(steps ...func() error) error {
 	if f.inherited {
+		last, err := sql.Open("sqlite", fmt.Sprintf("%s?mode=ro&_pragma=busy_timeout(%d)", uri(f.name), startTime.Milliseconds()))
+		if err != nil {
+			return errors.Join(err, f.close())
+		}
+		defer last.Close()
 		_, _ = last.Exec("PRAGMA user_version") // unlike the pragmas of dsn, it needs no list of tables
 	}
-	return func() { _ = last.Close() }
+	for _, step := range steps {
+		if err := step(); err != nil {
+			_ = f.close() // the first error says more
+			return err
+		}
+	}
+	return nil
 }

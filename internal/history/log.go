@@ -151,15 +151,10 @@ func (l *Log) open() (err error) {
 		return err
 	}
 	l.archive, l.file.data, l.file.witness, l.file.retry = l.file, l.lock.file, l.lock.file, l.opts.retry
-	defer l.file.keepLog()()
-	for _, step := range []func() error{l.file.lockLog, l.file.doubtLog, l.file.check, l.load, l.watch} {
-		if err := step(); err != nil {
-			_ = l.file.close() // the first error says more
-			l.lock.release()
-			return err
-		}
+	if err = l.file.admit(l.file.lockLog, l.file.doubtLog, l.file.check, l.load, l.watch); err != nil {
+		l.lock.release()
 	}
-	return nil
+	return err
 }
 
 const (

@@ -238,12 +238,12 @@ func readWrite(name string, do func(*file) error) error {
 		return err
 	}
 	f.witness = witness
-	if !isHeld(name, "-wal") { // a server has done it
-		err = f.doubtLog()
+	if f.inherited && !isHeld(name, "-wal") { // else a server has done it
+		if err := f.admit(f.doubtLog, f.check); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		err = do(f)
-	}
+	err = do(f)
 	if f.present() != nil {
 		err = errors.Join(errMoved, f.emptyLog()) // see [Log.secureLog]
 	}

@@ -87,6 +87,23 @@ func TestRefusedStartLeavesTheLog(t *testing.T) {
 	}
 }
 
+// After a crash, somebody has moved a backup into place, and left the log. A server refuses that too.
+func TestEraseLeavesTheLogOfAnotherFile(t *testing.T) {
+	const add = `WITH n(i) AS (VALUES (1) UNION ALL SELECT i + 1 FROM n WHERE i < 99)
+		INSERT INTO message SELECT NULL, 0, 'alice', hex(zeroblob(500)) FROM n; `
+	from := stored(t, "one")
+	file := copyOf(t, from)
+	defer begin(t, from, add+"PRAGMA wal_checkpoint(TRUNCATE); "+add+"BEGIN")()
+	must(t, copyPart(t, from, file, "-wal"))
+	before, _ := os.ReadFile(file)
+	if _, err := history.Erase(t.Context(), file, "nobody"); err == nil {
+		t.Error("it has erased")
+	}
+	if after, _ := os.ReadFile(file); !bytes.Equal(before, after) {
+		t.Error("the file has changed")
+	}
+}
+
 // The log has an error already, and the writer is busy: the operator must still hear what to do.
 func TestFailureIsLoggedWhileTheFileIsLocked(t *testing.T) {
 	file := stored(t, "one")
