@@ -65,21 +65,17 @@ func rewriteRefused(f *os.File) error {
 	return nil
 }
 
-// failureByte is the byte of SQLite's log whose lock says that the disk has failed. SQLite locks no part
-// of that file. Unlike a file, a lock needs no working disk, and ends with its program.
-const failureByte = 1 << 43
-
-// announceFailure takes that lock until log is closed.
-func announceFailure(log *os.File) {
-	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: failureByte, Len: 1}
-	_ = unix.FcntlFlock(log.Fd(), unix.F_OFD_SETLK, &lock) // the failure itself is reported
+// announce takes the lock of some news until log is closed.
+func (n news) announce(log *os.File) {
+	lock := unix.Flock_t{Type: unix.F_RDLCK, Start: int64(n), Len: 1}
+	_ = unix.FcntlFlock(log.Fd(), unix.F_OFD_SETLK, &lock) // a failed disk is reported anyway, and a check is repeated
 }
 
-// isFailureAnnounced reports whether another descriptor of log has that lock.
-func isFailureAnnounced(log *os.File) bool {
-	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: failureByte, Len: 1}
+// isAnnounced reports whether another descriptor of log has that lock.
+func (n news) isAnnounced(log *os.File) bool {
+	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: int64(n), Len: 1}
 	err := unix.FcntlFlock(log.Fd(), unix.F_OFD_GETLK, &lock)
-	return err == nil && lock.Type == unix.F_RDLCK && lock.Start == failureByte // not a lock of the whole file
+	return err == nil && lock.Type == unix.F_RDLCK && lock.Start == int64(n) // not a lock of the whole file
 }
 
 // allocate reserves room for n bytes of a file from an offset, and keeps its size. Only a lack of room

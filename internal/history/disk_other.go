@@ -13,10 +13,10 @@ func writeError(*os.File) error { return nil }
 // rewriteRefused works only on Linux.
 func rewriteRefused(*os.File) error { return nil }
 
-// announceFailure tells other programs only on Linux.
-func announceFailure(*os.File) {}
+// announce tells other programs only on Linux.
+func (news) announce(*os.File) {}
 
-func isFailureAnnounced(*os.File) bool { return false }
+func (news) isAnnounced(*os.File) bool { return false }
 
 // allocate reserves room only on Linux.
 func allocate(*os.File, int64, int64) error { return nil }

@@ -201,14 +201,14 @@ func (f *file) checkWrites() error {
 //
 // The system does not report an earlier failure to an operator's command. So the server tells it.
 func (f *file) failForGood(err error) error {
-	if cmp.Or(err, f.syncError()) == nil && f.data == nil && isFailureAnnounced(f.log) {
+	if cmp.Or(err, f.syncError()) == nil && f.data == nil && diskFailed.isAnnounced(f.log) {
 		err = errFailed
 	}
 	if err != nil {
 		f.unsynced.Store(fmt.Errorf("%w: %w", err, errRepair))
 	}
 	if err = f.syncError(); err != nil {
-		announceFailure(f.log)
+		diskFailed.announce(f.log)
 	}
 	return err
 }

@@ -118,8 +118,17 @@ func isServed(name string) bool {
 // isHeld reports whether a server has locked one of the [parts] of a history file.
 func isHeld(name, part string) bool { return hasLock(name, part, isLockedByOther) }
 
+// news is what a server tells commands by locking this byte of SQLite's log. SQLite locks no part of that
+// file. Unlike a file, a lock needs no working disk, and ends with its program.
+type news int64
+
+const (
+	diskFailed  news = 1 << 43
+	fileChecked      = diskFailed + 2 // the system would merge adjacent locks
+)
+
 // hasFailedDisk reports whether a server that uses a file has seen its disk fail.
-func hasFailedDisk(name string) bool { return hasLock(name, "-wal", isFailureAnnounced) }
+func hasFailedDisk(name string) bool { return hasLock(name, "-wal", diskFailed.isAnnounced) }
 
 func hasLock(name, part string, ask func(*os.File) bool) bool {
 	if lockByName {

@@ -151,10 +151,12 @@ func (l *Log) open() (err error) {
 		return err
 	}
 	l.archive, l.file.data, l.file.witness, l.file.retry = l.file, l.lock.file, l.lock.file, l.opts.retry
-	if err = l.file.admit(l.file.lockLog, l.file.doubtLog, l.file.check, l.load, l.watch); err != nil {
+	if err := l.file.admit(l.file.lockLog, l.file.doubtLog, l.file.check, l.load, l.watch); err != nil {
 		l.lock.release()
+		return err
 	}
-	return err
+	fileChecked.announce(l.file.log)
+	return nil
 }
 
 const (

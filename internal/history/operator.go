@@ -238,7 +238,7 @@ func readWrite(name string, do func(*file) error) error {
 		return err
 	}
 	f.witness = witness
-	if f.inherited && !isHeld(name, "-wal") { // else a server has done it
+	if f.inherited && !fileChecked.isAnnounced(f.log) {
 		if err := f.admit(f.doubtLog, f.check); err != nil {
 			return err
 		}

@@ -96,6 +96,12 @@ func TestEraseLeavesTheLogOfAnotherFile(t *testing.T) {
 	defer begin(t, from, add+"PRAGMA wal_checkpoint(TRUNCATE); "+add+"BEGIN")()
 	must(t, copyPart(t, from, file, "-wal"))
 	before, _ := os.ReadFile(file)
+	for _, part := range []string{"", "-wal"} { // such a server has its locks while it checks
+		held, err := os.Open(file + part)
+		must(t, err)
+		defer held.Close()
+		must(t, unix.Flock(int(held.Fd()), unix.LOCK_EX))
+	}
 	if _, err := history.Erase(t.Context(), file, "nobody"); err == nil {
 		t.Error("it has erased")
 	}
