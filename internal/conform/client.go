@@ -144,7 +144,10 @@ func (t *ClientT) await(within time.Duration, holds func() bool) bool {
 func (t *ClientT) serve() {
 	left := 100
 	for _, p := range t.peers {
-		for line, ok := p.Peek(); ok && (p.skips != nil && p.skips(line) || p.serves(line)); line, ok = p.Peek() {
+		for line, ok := p.Peek(); ok; line, ok = p.Peek() {
+			if line = p.corrected(line); (p.skips == nil || !p.skips(line)) && !p.serves(line) {
+				break
+			}
 			_, _ = p.Next(t.ctx) // the line that Peek has returned
 			if left--; left == 0 {
 				t.rig.Wake()

@@ -365,6 +365,38 @@ func TestFirstCheckPaysForANUL(t *testing.T) {
 	}
 }
 
+// A client may send a query by itself, and wait for the answer.
+func TestQueryBehindANUL(t *testing.T) {
+	program := scripted(func(p *scriptedProgram) {
+		if conn, err := net.Dial("tcp", p.address); err == nil {
+			defer conn.Close()
+			fmt.Fprint(conn, "\x00users\n")
+			answer, _ := bufio.NewReader(conn).ReadString('\n')
+			p.show(answer)
+			<-p.stopped
+		}
+	})
+	check := func(id string, needs []string, judge func(*conform.ClientT, *conform.Peer)) *conform.Check {
+		return &conform.Check{ID: id, Rule: "P-1", Target: conform.Client, Step: 1, Title: id, Needs: needs, TestClient: func(t *conform.ClientT) {
+			t.StartProgram()
+			judge(t, t.Accept("client"))
+		}}
+	}
+	report, err := conform.Run(t.Context(), conform.Client, []*conform.Check{
+		check("silent", nil, func(t *conform.ClientT, p *conform.Peer) { p.Silent(t.Timeout()) }),
+		check("shows", []string{"silent"}, func(t *conform.ClientT, p *conform.Peer) {
+			p.Answer(func(line string) (string, bool) { return "alice", line == "users" })
+			t.Shows(0, "alice")
+		}),
+	}, conform.Options{Programs: program})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := report.Results[1]; r.Status != conform.Passed {
+		t.Error(r.Status, r.Message)
+	}
+}
+
 // That is not the client's fault, so the run has no verdict.
 func TestCheckerLosesItsPort(t *testing.T) {
 	address := make(chan string, 1)

@@ -92,15 +92,18 @@ func TestOverlook(t *testing.T) {
 	}
 }
 
-// The empty line of a notice must not count as a line of the greeting that follows it.
+// The empty line of a notice must not count as a line of the greeting that follows it. Without a notice it
+// does: a list of users may be empty.
 func TestNoticeBeforeTheGreeting(t *testing.T) {
 	greets := check("greeting", func(t *conform.ServerT) {
 		t.Overlook(conform.Habit{First: []string{"hello", ""}, Drop: conform.Exactly("bob has left").Is})
 		t.Fail(conform.ExtraLine, "nothing", "a greeting")
 	})
-	address := serveFirst(t, "bob has left\n\nbob has left\n\nhello\n\n", polite(map[string]string{"well?": "yes\n"}))
-	if r := run(t, address, greets, asks("greeting")).Results[1]; r.Status != conform.Passed {
-		t.Error(r.Status, r.Message)
+	for _, first := range []string{"bob has left\n\nbob has left\n\nhello\n\n", "\n\n"} {
+		address := serveFirst(t, first, polite(map[string]string{"well?": "yes\n"}))
+		if r := run(t, address, greets, asks("greeting")).Results[1]; r.Status != conform.Passed {
+			t.Errorf("after %q: %s: %s", first, r.Status, r.Message)
+		}
 	}
 }
 

@@ -26,6 +26,7 @@ type Peer struct {
 	skips     func(line string) bool // lines that do not matter to the check; may be nil
 	overheard []string               // skipped lines, until [Peer.Overheard]
 	first     int                    // lines overlooked as a greeting; see [Habit]
+	noticed   bool                   // the last line before the end of the greeting was a notice
 	trailer   []Want                 // lines to drop if they come next; see [Habit]
 	ignored   bool                   // further lines do not matter
 	late      bool                   // see [Peer.CameLate]
@@ -275,8 +276,10 @@ func (p *Peer) LineBy(deadline time.Time) (line string, ok bool) {
 }
 
 // Pending returns what has arrived of a line without its LF.
-func (p *Peer) Pending() string {
-	part := p.Conn.Pending()
+func (p *Peer) Pending() string { return p.corrected(p.Conn.Pending()) }
+
+// corrected returns a line, or a part of one, without the mistakes that are overlooked.
+func (p *Peer) corrected(part string) string {
 	for _, o := range p.t.habits {
 		if o.Habit.Read != nil && part != "" { // a habit may correct an empty line
 			part = o.Habit.Read(part)
@@ -291,11 +294,13 @@ func (p *Peer) overlook(line string) (corrected string, counts bool) {
 		h := o.Habit
 		switch {
 		case h.Drop != nil && h.Drop(line): // a notice may come before the greeting
+			p.noticed = true
 			return "", false
 		case p.first < len(h.First) && !p.t.isForeign(line):
-			if !isEmpty(line) || isEmpty(h.First[p.first]) { // such a notice may end with an empty line
+			if !p.noticed || !isEmpty(line) || isEmpty(h.First[p.first]) { // such a notice may end with an empty line
 				p.first++
 			}
+			p.noticed = false
 			return "", false
 		case h.Read != nil:
 			line = h.Read(line)

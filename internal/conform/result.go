@@ -192,12 +192,13 @@ func (r *Result) blameInvisible() {
 	without := func(mark string) func(string) string {
 		return func(line string) string { return strings.TrimLeft(line, mark) }
 	}
+	isClient := r.Check.TestServer == nil
 	switch {
 	case r.Status != Failed || r.Kind == BrokeOff:
 	case r.quotes(BOM) && (r.Cause == "" || strings.Contains(r.Message, Quote(BOM))):
 		r.Cause = "it sends a byte order mark: in C#, use new UTF8Encoding(false) instead of Encoding.UTF8"
 		r.Habit = cmp.Or(r.Habit, &Habit{Says: "the byte order mark", Read: without(BOM)})
-	case r.quotes("\x00") && r.Cause == "" && r.Kind == WrongLine && (r.Habit == nil || r.Check.TestServer == nil):
+	case r.quotes("\x00") && r.Cause == "" && (r.Kind == WrongLine && r.Habit == nil || isClient && (r.Kind == WrongLine || r.Kind == ExtraLine)):
 		r.Cause = "it sends a NUL, as at the end of a C string: send only strlen() bytes"
 		r.Habit = &Habit{Says: "each NUL before a line", Read: without("\x00")} // a client's survey finds only "the wrong login"
 	}

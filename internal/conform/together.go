@@ -1,6 +1,7 @@
 package conform
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 )
@@ -76,14 +77,18 @@ const maxCopies = 4
 // one runs a check when one of slots is free, and stores its result. It announces the result unless
 // that may still change.
 func (r *run) one(c *Check, slots chan struct{}) {
-	attempt := func(stream string) Result {
+	attempt := func(c *Check, stream string) Result {
 		slots <- struct{}{}
 		defer func() { <-slots }()
 		return r.attempt(c, stream)
 	}
-	result := attempt(c.ID)
+	result := attempt(c, c.ID)
 	if r.hasMissedHabit(&result) {
-		result = attempt(c.ID + " with the habit")
+		result = attempt(c, c.ID+" with the habit")
+	}
+	if h := result.Habit; c.TestClient != nil && h != nil && h.Read != nil && result.gotInvisible() && !result.byHand {
+		// The mark has ended the check before it could learn what those need that follow it.
+		result.lesson = cmp.Or(attempt(overlooking(c, h), c.ID+" to learn").lesson, result.lesson)
 	}
 	r.store(&result)
 	if ended, ok := r.ended[c.ID]; ok {
@@ -92,6 +97,17 @@ func (r *run) one(c *Check, slots chan struct{}) {
 	if !r.isDoubtful(&result) {
 		r.announce(&result)
 	}
+}
+
+// overlooking returns a check of a client that overlooks one more habit.
+func overlooking(c *Check, h *Habit) *Check {
+	lenient := *c
+	lenient.Survey = nil
+	lenient.TestClient = func(t *ClientT) {
+		t.habits = append(t.habits, Overlooked{Habit: h})
+		c.TestClient(t)
+	}
+	return &lenient
 }
 
 // hasMissedHabit reports whether a check of a client has met an invisible mark that an earlier check has

@@ -57,8 +57,7 @@ func sync(t *conform.ClientT) {
 	}
 	const expected = `"sync\n"`
 	if came {
-		answer(t, p, line)
-		if next, ok := p.Line(conform.Silence); ok && sends("sync").Is(next) {
+		if answersUntilSync(t, p, line) {
 			t.Overlook(conform.Habit{Says: conform.Quote(line) + " before “sync”"})
 			t.Fail(conform.WrongLine, expected, "it sent %s first", conform.Quote(line+"\n"))
 		}
@@ -84,6 +83,18 @@ func sync(t *conform.ClientT) {
 		return
 	}
 	t.Fail(conform.MissingLine, expected, "it connected and sent nothing for %v", t.Timeout())
+}
+
+// answersUntilSync answers a command and those that follow it, and reports whether sync came then. A program
+// that still waited for an answer would show the next message, as if it were asynchronous.
+func answersUntilSync(t *conform.ClientT, p *conform.Peer, line string) (came bool) {
+	for range maxLast {
+		answer(t, p, line)
+		if line, came = p.Line(conform.Silence); !came || sends("sync").Is(line) {
+			return came
+		}
+	}
+	return false
 }
 
 // showsAfterLogin reports whether a program without sync shows a message once it logs in. If it

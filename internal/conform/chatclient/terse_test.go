@@ -17,12 +17,17 @@ import (
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
 // other error. Its name can make it log in only once, repeat a refused name, or hide refusals after
 // a login. A strict one ends at a choice that is no number, and a slow one pauses after sync.
+// One sends a NUL behind each login, and one sends async and lists the users after connecting.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
 	keys, state := bufio.NewScanner(os.Stdin), "disconnected"
 	ask := func(command string) string {
-		fmt.Fprintln(conn, command)
+		end := "\n"
+		if name == "terse-login-with-nul" && command != "sync" {
+			end += "\x00"
+		}
+		fmt.Fprint(conn, command+end)
 		answer, _ := answers.ReadString('\n')
 		return strings.TrimSpace(answer)
 	}
@@ -33,7 +38,12 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 				return err
 			}
 			answers, state = bufio.NewReader(conn), "connected"
-			ask("sync")
+			if name == "terse-async-users" {
+				ask("async")
+				fmt.Fprintln(screen, ask("users"))
+			} else {
+				ask("sync")
+			}
 			if name == "terse-slow" {
 				<-time.After(time.Second)
 			}
@@ -81,6 +91,22 @@ func TestRefusalWithTheName(t *testing.T) {
 		if r.Status == conform.Failed || r.Status == conform.Skipped {
 			t.Error(describe(r))
 		}
+	}
+}
+
+// A mistake fails one check, also if the client has its own words or sends a query by itself.
+func TestOneFailureDespiteAStyle(t *testing.T) {
+	for name, want := range map[string]string{
+		"terse-login-with-nul": "client-login-refused", "terse-async-users": "client-sync",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for _, r := range run(t, conform.Options{Programs: programs(t, name), Only: []string{"client-late-answer"}}).Results {
+				if (r.Status == conform.Failed) != (r.Check.ID == want) || r.Status == conform.Skipped {
+					t.Error(describe(r))
+				}
+			}
+		})
 	}
 }
 
