@@ -70,7 +70,7 @@ func sync(t *conform.ClientT) {
 		t.Remark("it stays in asynchronous mode, and shows messages as they come")
 		return
 	}
-	if came {
+	if came && !isQuery(line) {
 		cause := whyEncoded(line)
 		if cause == "" {
 			overlookInstead(t, strings.TrimSpace(line))
@@ -81,6 +81,9 @@ func sync(t *conform.ClientT) {
 		t.Learn(inAsyncMode)
 		t.Remark("it stays in asynchronous mode, but shows messages only after the user's next choice")
 		return
+	}
+	if came {
+		t.Fail(conform.WrongLine, expected, "it sent %s", conform.Quote(line+"\n"))
 	}
 	t.Fail(conform.MissingLine, expected, "it connected and sent nothing for %v", t.Timeout())
 }

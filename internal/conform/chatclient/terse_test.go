@@ -17,7 +17,7 @@ import (
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
 // other error. Its name can make it log in only once, repeat a refused name, or hide refusals after
 // a login. A strict one ends at a choice that is no number, and a slow one pauses after sync.
-// One sends a NUL behind each login, and one sends async and lists the users after connecting.
+// One sends a NUL behind each login, and two list the users after connecting, with async or nothing instead of sync.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -38,10 +38,13 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 				return err
 			}
 			answers, state = bufio.NewReader(conn), "connected"
-			if name == "terse-async-users" {
+			switch name {
+			case "terse-async-users":
 				ask("async")
 				fmt.Fprintln(screen, ask("users"))
-			} else {
+			case "terse-users":
+				fmt.Fprintln(screen, ask("users"))
+			default:
 				ask("sync")
 			}
 			if name == "terse-slow" {
@@ -97,7 +100,7 @@ func TestRefusalWithTheName(t *testing.T) {
 // A mistake fails one check, also if the client has its own words or sends a query by itself.
 func TestOneFailureDespiteAStyle(t *testing.T) {
 	for name, want := range map[string]string{
-		"terse-login-with-nul": "client-login-refused", "terse-async-users": "client-sync",
+		"terse-login-with-nul": "client-login-refused", "terse-async-users": "client-sync", "terse-users": "client-sync",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
