@@ -2,6 +2,7 @@ package conform_test
 
 import (
 	"context"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -208,6 +209,26 @@ func TestEndlessAnswers(t *testing.T) {
 			t.Errorf("%s: %.200s, want %q", r.Status, r.Message, want)
 		}
 	}
+}
+
+// Some servers answer EOF with errors without end. How many of them come depends on the machine.
+func TestAnswersToEOFDoNotCount(t *testing.T) {
+	errs := strings.Repeat("cmderr "+strings.Repeat("x", 64<<10)+"\n", 64)
+	synctest.Test(t, func(t *testing.T) {
+		opts := conform.Options{Once: true, Dial: func(context.Context, string) (net.Conn, error) {
+			here, there := net.Pipe()
+			go io.WriteString(there, errs)
+			return here, nil
+		}}
+		report := runWith(t.Context(), t, opts, check("leave", func(t *conform.ServerT) {
+			for who := range strings.SplitSeq("abcdefghijklmnopq", "") {
+				t.Dial(who).Leave()
+			}
+		}))
+		if r := report.Results[0]; r.Status != conform.Passed {
+			t.Errorf("%s: %.200s", r.Status, r.Message)
+		}
+	})
 }
 
 // Lines of others are stored too, and a check may have hundreds of connections.

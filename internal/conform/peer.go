@@ -147,8 +147,9 @@ func (p *Peer) Leave() {
 	if p.t.slowEnds >= maxSlowEnds {
 		patience = shortFarewell
 	}
-	for end := began + patience; !p.IsEnded() && p.t.Clock() < end; {
+	for end, taken := began+patience, p.t.taken; !p.IsEnded() && p.t.Clock() < end; {
 		_, _ = p.next(end - p.t.Clock())
+		p.t.taken = taken // some servers answer EOF without end, and the machine's speed would decide
 	}
 	if p.t.Clock()-began > slowEnd {
 		p.t.slowEnds++
