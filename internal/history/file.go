@@ -163,7 +163,8 @@ func (f *file) prepare() error {
 		return err
 	}
 	if f.log, err = os.OpenFile(f.name+"-wal", os.O_RDWR, 0); err == nil && !lockByName {
-		f.shared, err = os.Open(f.name + "-shm")
+		// SQLite accepts a write-protected one, and then stores nothing.
+		f.shared, err = os.OpenFile(f.name+"-shm", os.O_RDWR, 0)
 		_ = writeError(f.shared) // an earlier one: SQLite has rebuilt the file, or a server knows of it
 	}
 	return err
@@ -332,9 +333,10 @@ func isLocked(err error) bool {
 	return hasCode(err, busy) || errors.Is(err, errLogInUse) || errors.Is(err, errHangs)
 }
 
-// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_IOERR, SQLITE_CORRUPT, SQLITE_CANTOPEN and SQLITE_NOTADB.
+// Codes of SQLite's errors: SQLITE_BUSY, SQLITE_READONLY, SQLITE_IOERR, SQLITE_CORRUPT, SQLITE_CANTOPEN and SQLITE_NOTADB.
 const (
 	busy        = 5
+	cannotWrite = 8
 	ioError     = 10
 	corrupt     = 11
 	cannotOpen  = 14

@@ -219,7 +219,8 @@ func readWrite(name string, do func(*file) error) error {
 	if err != nil {
 		return err
 	}
-	witness, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would block
+	// Without the permission to write, SQLite would create a log that no server can use, and fail later.
+	witness, err := os.OpenFile(name, os.O_RDWR|syscall.O_NONBLOCK, 0) // a pipe may block
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,11 @@ func readOnly(name string, do func(*file) error) error {
 		return errDirectory
 	}
 	if hasLog(name) {
-		return readWith(name, "mode=ro", do)
+		err := readWith(name, "mode=ro", do)
+		if hasCode(err, cannotWrite) && !hasLog(name) { // its server has just stopped
+			return readOnly(name, do)
+		}
+		return err
 	}
 	// SQLite would create its log even to read, and the server might not be allowed to use that
 	// one. It leaves an immutable file alone, but does not lock it either.

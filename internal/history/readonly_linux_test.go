@@ -3,10 +3,13 @@ package history_test
 import (
 	"bytes"
 	"cmp"
+	"database/sql"
 	"errors"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -46,6 +49,83 @@ func TestPermissionToReadIsEnough(t *testing.T) {
 		}
 		must(t, os.Chmod(folder, 0o700))
 	}
+}
+
+// withoutRoot reports whether a test runs without the permissions of root. Otherwise it has run the test
+// again, as nobody.
+func withoutRoot(t *testing.T) bool {
+	t.Helper()
+	const variable = "HISTORY_TEST_NOBODY"
+	if os.Getenv(variable) != "" {
+		must(t, syscall.Setuid(nobody))
+	}
+	if os.Geteuid() != 0 {
+		return true
+	}
+	again := exec.Command(os.Args[0], "-test.run", "^"+t.Name()+"$")
+	again.Env = append(os.Environ(), variable+"=1")
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	return false
+}
+
+// SQLite opens a write-protected file for reading, and leaves two files that nobody can write either.
+func TestRefusedEraseLeavesNothing(t *testing.T) {
+	if !withoutRoot(t) {
+		return
+	}
+	file := stored(t, "one")
+	must(t, os.Chmod(file, 0o400))
+	_, err := history.Erase(t.Context(), file, "alice")
+	if left, _ := filepath.Glob(file + "-*"); !errors.Is(err, fs.ErrPermission) || len(left) > 0 {
+		t.Errorf("it left %q: %v", left, err)
+	}
+}
+
+// Another program may leave such files too. A server would start, and store nothing.
+func TestWriteProtectedPartIsNamed(t *testing.T) {
+	if !withoutRoot(t) {
+		return
+	}
+	for _, part := range []string{"-wal", "-shm"} {
+		file := stored(t, "one")
+		must(t, os.WriteFile(file+part, make([]byte, 32<<10), 0o400))
+		h, err := history.Open(history.Options{File: file})
+		if err == nil {
+			h.Close(t.Context())
+		}
+		if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), part) {
+			t.Errorf("%s: %v", part, err)
+		}
+	}
+}
+
+// A server deletes its log when it stops, while a reader that has seen the log waits for the file.
+func TestReadingWhileTheServerStops(t *testing.T) {
+	if !withoutRoot(t) {
+		return
+	}
+	file := stored(t, "one")
+	folder := filepath.Dir(file)
+	server, err := sql.Open("sqlite", file+"?_pragma=locking_mode(EXCLUSIVE)")
+	must(t, err)
+	_, err = server.Exec("BEGIN IMMEDIATE; COMMIT")
+	must(t, err)
+	watch, err := syscall.InotifyInit1(syscall.IN_CLOEXEC)
+	must(t, err)
+	defer syscall.Close(watch)
+	_, err = syscall.InotifyAddWatch(watch, file, syscall.IN_OPEN)
+	must(t, err)
+
+	read := make(chan bool)
+	go func() { read <- history.Owns(file) }()
+	_, err = syscall.Read(watch, make([]byte, 4096))
+	must(t, errors.Join(err, os.Remove(file+"-wal"), os.Chmod(folder, 0o500), server.Close()))
+	if !<-read {
+		t.Error("it could not read the file")
+	}
+	must(t, os.Chmod(folder, 0o700))
 }
 
 // Nothing locks the file of a stopped server, so a reader has to notice a change.
