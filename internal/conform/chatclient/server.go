@@ -174,7 +174,8 @@ func readSync(p *conform.Peer, within time.Duration) (came bool) {
 		if !ok || sends("sync").Is(line) {
 			return ok
 		}
-		p.TrySend("modeok\n")
+		said, _ := answerToQuery(p, line)
+		p.TrySend(cmp.Or(said, "modeok") + "\n")
 		within = conform.Silence
 	}
 	return false

@@ -92,6 +92,7 @@ func sync(t *conform.ClientT) {
 // that still waited for an answer would show the next message, as if it were asynchronous.
 func answersUntilSync(t *conform.ClientT, p *conform.Peer, line string) (came bool) {
 	for range maxLast {
+		refuseMark(t, line)
 		answer(t, p, line)
 		if line, came = p.Line(conform.Silence); !came || sends("sync").Is(line) {
 			return came
@@ -107,13 +108,22 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	name := user(t)
 	p.Answer(func(line string) (string, bool) { return answerToQuery(p, line) }) // not a late sync
 	t.Choose("login", name)
-	if line, ok := p.Line(t.Timeout()); ok && sends("login "+name).Is(line) {
+	line, _ := p.Line(t.Timeout())
+	if refuseMark(t, line); sends("login " + name).Is(line) {
 		if p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
 			return true
 		}
 		t.Overlook(conform.Habit{Says: "the missing “sync”"})
 	}
 	return false
+}
+
+// refuseMark fails the check if a line begins with an invisible mark. The run then names the mark, and
+// overlooks it together with whatever else is wrong about sync.
+func refuseMark(t *conform.ClientT, line string) {
+	if (strings.HasPrefix(line, conform.BOM) || strings.HasPrefix(line, "\x00")) && whyEncoded(line) == "" {
+		t.Fail(conform.WrongLine, `"sync\n"`, "it sent %s", conform.Quote(line+"\n"))
+	}
 }
 
 // failIfMarked fails an asynchronous client that has sent only a byte order mark.
@@ -158,9 +168,6 @@ func showsBoth(t *conform.ClientT, from int, message, answer string) bool {
 // overlookInstead makes the other checks read a wrong word, such as async, as sync. It
 // must not be a command that they expect.
 func overlookInstead(t *conform.ClientT, sent string) {
-	if sent == conform.BOM+"sync" {
-		return // the run overlooks that mark in all lines
-	}
 	if rest, ok := strings.CutPrefix(sent, "sync "); ok { // such as null, which other commands get too
 		t.Overlook(conform.Habit{
 			Says: conform.Quote(rest) + " after a command",

@@ -14,10 +14,33 @@ import (
 	"parley/internal/conform"
 )
 
+// openings are the commands that some terse clients send after connecting, instead of sync.
+var openings = map[string][]string{
+	"terse-async-users":    {"async", "users"},
+	"terse-users":          {"users"},
+	"terse-users-nul-sync": {"users", "\x00sync"},
+	"terse-marked-users":   {conform.BOM + "users"},
+	"terse-marked-login":   {},
+}
+
+// open sends a client's opening, and fails if users gets another answer than a list.
+func open(name string, ask func(command string) string) error {
+	commands, ok := openings[name]
+	if !ok {
+		commands = []string{"sync"}
+	}
+	for _, command := range commands {
+		if answer := ask(command); command == "users" && !strings.HasPrefix(answer, "users ") {
+			return errors.New("that is no list")
+		}
+	}
+	return nil
+}
+
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
 // other error. Its name can make it log in only once, repeat a refused name, or hide refusals after
 // a login. A strict one ends at a choice that is no number, and a slow one pauses after sync.
-// One sends a NUL behind each login, and two list the users after connecting, with async or nothing instead of sync.
+// One sends a NUL behind each login, and one a byte order mark before it.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -26,6 +49,9 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 		end := "\n"
 		if name == "terse-login-with-nul" && command != "sync" {
 			end += "\x00"
+		}
+		if name == "terse-marked-login" {
+			command = conform.BOM + command
 		}
 		fmt.Fprint(conn, command+end)
 		answer, _ := answers.ReadString('\n')
@@ -38,14 +64,8 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 				return err
 			}
 			answers, state = bufio.NewReader(conn), "connected"
-			switch name {
-			case "terse-async-users":
-				ask("async")
-				fmt.Fprintln(screen, ask("users"))
-			case "terse-users":
-				fmt.Fprintln(screen, ask("users"))
-			default:
-				ask("sync")
+			if err := open(name, ask); err != nil {
+				return err
 			}
 			if name == "terse-slow" {
 				<-time.After(time.Second)
@@ -106,6 +126,23 @@ func TestOneFailureDespiteAStyle(t *testing.T) {
 			t.Parallel()
 			for _, r := range run(t, conform.Options{Programs: programs(t, name), Only: []string{"client-late-answer"}}).Results {
 				if (r.Status == conform.Failed) != (r.Check.ID == want) || r.Status == conform.Skipped {
+					t.Error(describe(r))
+				}
+			}
+		})
+	}
+}
+
+// The report names an invisible mark, also if sync does not come first.
+func TestMarkWithAnotherOpening(t *testing.T) {
+	for name, want := range map[string]string{
+		"terse-users-nul-sync": "NUL", "terse-marked-users": "byte order mark", "terse-marked-login": "byte order mark",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for _, r := range run(t, conform.Options{Programs: programs(t, name), Only: []string{"client-late-answer"}}).Results {
+				isSync := r.Check.ID == "client-sync"
+				if (r.Status == conform.Failed) != isSync || r.Status == conform.Skipped || isSync && !strings.Contains(fmt.Sprint(r.Habit), want) {
 					t.Error(describe(r))
 				}
 			}
