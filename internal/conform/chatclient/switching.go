@@ -92,7 +92,9 @@ func sync(t *conform.ClientT) {
 // that still waited for an answer would show the next message, as if it were asynchronous.
 func answersUntilSync(t *conform.ClientT, p *conform.Peer, line string) (came bool) {
 	for range maxLast {
-		refuseMark(t, line)
+		if bare := strings.TrimLeft(line, marks); isQuery(bare) || sends("sync").Is(bare) { // a wrong word is overlooked with its mark
+			refuseMark(t, line)
+		}
 		answer(t, p, line)
 		if line, came = p.Line(conform.Silence); !came || sends("sync").Is(line) {
 			return came
@@ -118,10 +120,13 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	return false
 }
 
-// refuseMark fails the check if a line begins with an invisible mark. The run then names the mark, and
-// overlooks it together with whatever else is wrong about sync.
+// marks are what a library may put before a line without the programmer's knowledge.
+const marks = conform.BOM + "\x00"
+
+// refuseMark fails the check if a line begins with a mark. The run then names it, and overlooks it
+// together with a late or missing sync.
 func refuseMark(t *conform.ClientT, line string) {
-	if (strings.HasPrefix(line, conform.BOM) || strings.HasPrefix(line, "\x00")) && whyEncoded(line) == "" {
+	if strings.IndexAny(line, marks) == 0 && whyEncoded(line) == "" {
 		t.Fail(conform.WrongLine, `"sync\n"`, "it sent %s", conform.Quote(line+"\n"))
 	}
 }

@@ -20,6 +20,7 @@ var openings = map[string][]string{
 	"terse-users":          {"users"},
 	"terse-users-nul-sync": {"users", "\x00sync"},
 	"terse-marked-users":   {conform.BOM + "users"},
+	"terse-marked-async":   {conform.BOM + "async"},
 	"terse-marked-login":   {},
 }
 
@@ -147,6 +148,14 @@ func TestMarkWithAnotherOpening(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A wrong word still stands for sync if a mark is in front of it.
+func TestMarkedWordInsteadOfSync(t *testing.T) {
+	results := run(t, conform.Options{Programs: programs(t, "terse-marked-async"), Only: []string{"client-modeok"}}).Results
+	if r := results[len(results)-1]; r.Status == conform.Skipped {
+		t.Error(describe(r))
 	}
 }
 
