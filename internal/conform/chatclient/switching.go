@@ -143,7 +143,7 @@ func failIfMarked(t *conform.ClientT, p *conform.Peer) {
 // other checks overlook that.
 func whyUnended(t *conform.ClientT, p *conform.Peer) func(part string) string {
 	return func(part string) string {
-		if part == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
+		if strings.Trim(part, marks) == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
 			t.Note("The line has no end. If the next one has, the other checks can continue.")
 			t.Manages(func() {
 				t.Choose("login", user(t))

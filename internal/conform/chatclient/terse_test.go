@@ -21,6 +21,7 @@ var openings = map[string][]string{
 	"terse-users-nul-sync": {"users", "\x00sync"},
 	"terse-marked-users":   {conform.BOM + "users"},
 	"terse-marked-async":   {conform.BOM + "async"},
+	"terse-marked-unended": {conform.BOM + "sync"},
 	"terse-marked-login":   {},
 }
 
@@ -41,7 +42,7 @@ func open(name string, ask func(command string) string) error {
 // runTerse is a client at step 5 whose refusals are shorter than its line with the state. It shows no
 // other error. Its name can make it log in only once, repeat a refused name, or hide refusals after
 // a login. A strict one ends at a choice that is no number, and a slow one pauses after sync.
-// One sends a NUL behind each login, and one a byte order mark before it.
+// One sends a NUL behind each login, one a byte order mark before it, and one no LF after sync.
 func runTerse(name, address string, screen io.Writer) (err error) {
 	var conn net.Conn
 	var answers *bufio.Reader
@@ -50,6 +51,9 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 		end := "\n"
 		if name == "terse-login-with-nul" && command != "sync" {
 			end += "\x00"
+		}
+		if name == "terse-marked-unended" && strings.HasSuffix(command, "sync") {
+			end = ""
 		}
 		if name == "terse-marked-login" {
 			command = conform.BOM + command
@@ -122,6 +126,7 @@ func TestRefusalWithTheName(t *testing.T) {
 func TestOneFailureDespiteAStyle(t *testing.T) {
 	for name, want := range map[string]string{
 		"terse-login-with-nul": "client-login-refused", "terse-async-users": "client-sync", "terse-users": "client-sync",
+		"terse-marked-unended": "client-sync",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
