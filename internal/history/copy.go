@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -91,7 +92,9 @@ func (f *file) copyTo(ctx context.Context, to io.Writer) error {
 	defer cancel(nil)
 	var progress atomic.Bool
 	guard.Go(func() { cancel(guardLog(ctx, f.name, &progress)) })
-	pages, err := f.read.QueryContext(ctx, "SELECT pgno, data FROM sqlite_dbpage ORDER BY pgno")
+	pages, err := betweenCommits(func() (*sql.Rows, error) {
+		return f.read.QueryContext(ctx, "SELECT pgno, data FROM sqlite_dbpage ORDER BY pgno")
+	})
 	if err != nil {
 		return err
 	}

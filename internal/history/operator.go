@@ -18,7 +18,7 @@ import (
 func Export(ctx context.Context, name string, each func(Message) error) error {
 	return reading(name, func(f *file) error {
 		for last := int64(0); ; {
-			page, err := f.After(ctx, last, proto.MaxPage)
+			page, err := betweenCommits(func() ([]Message, error) { return f.After(ctx, last, proto.MaxPage) })
 			if err != nil || len(page) == 0 {
 				return err
 			}
@@ -36,7 +36,7 @@ func Export(ctx context.Context, name string, each func(Message) error) error {
 // does.
 func Search(ctx context.Context, name, words string, each func(Message) error) error {
 	return reading(name, func(f *file) error {
-		found, err := f.search(ctx, words, proto.MaxID, maxRanked)
+		found, err := betweenCommits(func() ([]Message, error) { return f.search(ctx, words, proto.MaxID, maxRanked) })
 		for i := 0; i < len(found) && err == nil; i++ {
 			err = each(found[i])
 		}

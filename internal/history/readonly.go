@@ -8,6 +8,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
+
+	"modernc.org/sqlite"
 )
 
 // readOnly opens a file without changing it or its folder, so the permission to read is
@@ -60,7 +63,7 @@ func readWith(name, options string, do func(*file) error) error {
 		return err
 	}
 	defer db.Close()
-	switch isNew, err := identify(db); {
+	switch isNew, err := betweenCommits(func() (bool, error) { return identify(db) }); {
 	case hasCode(err, cannotOpen):
 		return errCannotOpen
 	case err != nil:
@@ -69,6 +72,18 @@ func readWith(name, options string, do func(*file) error) error {
 		return errForeign
 	}
 	return do(&file{name: name, read: db})
+}
+
+// betweenCommits repeats a read that has begun in the middle of a commit. SQLite does that itself
+// only if it may write the -shm file, and otherwise reports SQLITE_READONLY_RECOVERY.
+func betweenCommits[T any](read func() (T, error)) (T, error) {
+	const needsRecovery = cannotWrite | 1<<8
+	for until := time.Now().Add(time.Second); ; time.Sleep(retryTime) {
+		result, err := read()
+		if e, ok := errors.AsType[*sqlite.Error](err); !ok || e.Code() != needsRecovery || time.Now().After(until) {
+			return result, err
+		}
+	}
 }
 
 // Owns reports whether a file is a history file, or one of SQLite's files next to it.

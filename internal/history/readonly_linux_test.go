@@ -12,6 +12,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/sys/unix"
 
 	"parley/internal/history"
 )
@@ -126,6 +130,34 @@ func TestReadingWhileTheServerStops(t *testing.T) {
 		t.Error("it could not read the file")
 	}
 	must(t, os.Chmod(folder, 0o700))
+}
+
+// A commit writes the header of the -shm file twice. A reader that cannot write may see the copies differ.
+func TestReadingDuringACommit(t *testing.T) {
+	if !withoutRoot(t) {
+		return
+	}
+	running, file := newFile(t), newFile(t)
+	open(t, history.Options{File: running}).say("one").Stored()
+	for _, part := range []string{"", "-wal", "-shm"} { // one program would share its permission to write
+		data, err := os.ReadFile(running + part)
+		must(t, errors.Join(err, os.WriteFile(file+part, data, 0o600)))
+	}
+	shared, err := os.OpenFile(file+"-shm", os.O_RDWR, 0)
+	must(t, err)
+	defer shared.Close()
+	inUse := unix.Flock_t{Type: unix.F_RDLCK, Start: 128, Len: 1}
+	must(t, errors.Join(shared.Chmod(0o400), unix.FcntlFlock(shared.Fd(), unix.F_OFD_SETLK, &inUse)))
+	synctest.Test(t, func(t *testing.T) {
+		commit := func(history.Message) error {
+			const unused = 4 // a byte of the first copy
+			time.AfterFunc(20*time.Millisecond, func() { _, _ = shared.WriteAt([]byte{0}, unused) })
+			_, err := shared.WriteAt([]byte{1}, unused)
+			return err
+		}
+		must(t, commit(history.Message{}))
+		must(t, history.Export(t.Context(), file, commit))
+	})
 }
 
 // Nothing locks the file of a stopped server, so a reader has to notice a change.
