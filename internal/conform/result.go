@@ -186,6 +186,9 @@ func (r *Result) blameFilter() {
 // BOM is the byte order mark. C# may send it before the first line, or alone when it connects.
 const BOM = "\ufeff"
 
+// Marks are the characters that a library may put before a line without the programmer's knowledge.
+const Marks = BOM + "\x00"
+
 // blameInvisible explains a failure by what a library has put before a line without the programmer's
 // knowledge, and lets other checks overlook that. The check that meets it first differs from step to step.
 func (r *Result) blameInvisible() {
@@ -204,10 +207,10 @@ func (r *Result) blameInvisible() {
 	}
 }
 
-// gotInvisible reports whether the program has sent one of those marks.
+// gotInvisible reports whether the program has sent one of the [Marks].
 func (r *Result) gotInvisible() bool {
 	return slices.ContainsFunc(r.Events, func(e record.Event) bool {
-		return e.Kind == record.Received && strings.ContainsAny(e.Data, BOM+"\x00")
+		return e.Kind == record.Received && strings.ContainsAny(e.Data, Marks)
 	})
 }
 

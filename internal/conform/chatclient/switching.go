@@ -92,7 +92,7 @@ func sync(t *conform.ClientT) {
 // that still waited for an answer would show the next message, as if it were asynchronous.
 func answersUntilSync(t *conform.ClientT, p *conform.Peer, line string) (came bool) {
 	for range maxLast {
-		if bare := strings.TrimLeft(line, marks); isQuery(bare) || sends("sync").Is(bare) { // a wrong word is overlooked with its mark
+		if bare := strings.TrimLeft(line, conform.Marks); isQuery(bare) || sends("sync").Is(bare) { // a wrong word is overlooked with its mark
 			refuseMark(t, line)
 		}
 		answer(t, p, line)
@@ -120,13 +120,10 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	return false
 }
 
-// marks are what a library may put before a line without the programmer's knowledge.
-const marks = conform.BOM + "\x00"
-
 // refuseMark fails the check if a line begins with a mark. The run then names it, and overlooks it
 // together with a late or missing sync.
 func refuseMark(t *conform.ClientT, line string) {
-	if strings.IndexAny(line, marks) == 0 && whyEncoded(line) == "" {
+	if strings.IndexAny(line, conform.Marks) == 0 && whyEncoded(line) == "" {
 		t.Fail(conform.WrongLine, `"sync\n"`, "it sent %s", conform.Quote(line+"\n"))
 	}
 }
@@ -143,7 +140,7 @@ func failIfMarked(t *conform.ClientT, p *conform.Peer) {
 // other checks overlook that.
 func whyUnended(t *conform.ClientT, p *conform.Peer) func(part string) string {
 	return func(part string) string {
-		if strings.Trim(part, marks) == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
+		if strings.Trim(part, conform.Marks) == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
 			t.Note("The line has no end. If the next one has, the other checks can continue.")
 			t.Manages(func() {
 				t.Choose("login", user(t))
