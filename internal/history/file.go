@@ -167,7 +167,7 @@ func (f *file) prepare() error {
 		f.shared, err = os.OpenFile(f.name+"-shm", os.O_RDWR, 0)
 		_ = writeError(f.shared) // an earlier one: SQLite has rebuilt the file, or a server knows of it
 	}
-	return err
+	return adviseWriter(err)
 }
 
 // sync waits until all changes are on disk. SQLite would do so within a commit, with the file

@@ -71,7 +71,7 @@ func newLock(name string) (*lock, error) {
 		return nil, errors.New("its folder is not there, or files cannot be made in it")
 	}
 	if err != nil {
-		return nil, err
+		return nil, adviseWriter(err)
 	}
 	l := &lock{file: file}
 	if l.held, err = file.Stat(); err == nil {
@@ -181,4 +181,12 @@ func realName(name string) (string, error) {
 		return "", err
 	}
 	return filepath.EvalSymlinks(name)
+}
+
+// adviseWriter says what to do if a file could not be opened for lack of the permission to write.
+func adviseWriter(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w; run parley as a user who may write this file, or correct its mode", err)
+	}
+	return err
 }

@@ -222,7 +222,7 @@ func readWrite(name string, do func(*file) error) error {
 	// Without the permission to write, SQLite would create a log that no server can use, and fail later.
 	witness, err := os.OpenFile(name, os.O_RDWR|syscall.O_NONBLOCK, 0) // a pipe may block
 	if err != nil {
-		return err
+		return adviseWriter(err)
 	}
 	defer witness.Close() // after SQLite; see [lock]
 	first, err := witness.Stat()

@@ -87,6 +87,22 @@ func TestRefusedEraseLeavesNothing(t *testing.T) {
 	}
 }
 
+func TestMissingPermissionToWriteIsExplained(t *testing.T) {
+	if !withoutRoot(t) {
+		return
+	}
+	file := stored(t, "one")
+	must(t, os.Chmod(file, 0o400))
+	_, opening := history.Open(history.Options{File: file})
+	_, erasing := history.Erase(t.Context(), file, "alice")
+	_, restoring := history.Restore(t.Context(), file, stored(t, "two"), noon)
+	for _, err := range []error{opening, erasing, restoring} {
+		if err == nil || !strings.Contains(err.Error(), "as a user who may write") {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
 // Another program may leave such files too. A server would start, and store nothing.
 func TestWriteProtectedPartIsNamed(t *testing.T) {
 	if !withoutRoot(t) {
