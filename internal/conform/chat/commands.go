@@ -85,7 +85,9 @@ func unknownCommand(t *conform.ServerT) {
 			t.OverlookUnended(part)
 			return oneUnended
 		}))
-		noEmptyLine(t, alice, notSupported)
+		if sent == "dance" { // a server may have split the longer line
+			onlyRefusal(t, alice, notSupported, following(t, alice))
+		}
 	}
 }
 

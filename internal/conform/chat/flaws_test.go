@@ -158,6 +158,12 @@ func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
 	}
 }
 
+// trailers are what a flaw such as blank-after-cmderr adds to an answer.
+var trailers = map[string]string{
+	"blank": "\n", "hint": "\nTry again.", "list": "\nsupported msg help", "refusal": "\ncmderr command not supported",
+	"welcome": "\nmsg server Welcome, NAME", "private-welcome": "\nprivmsg server Welcome, NAME\nBe nice.",
+}
+
 // The extra line looks like an answer, which other checks must still get.
 func TestTrailerFailsOneCheck(t *testing.T) {
 	for flaw, check := range map[string]string{
@@ -165,7 +171,9 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 		"error-after-privmsg": "privmsg-delivered", "accepts-private-twice": "privmsg-delivered",
 		"no-break-after-login": "login", "no-break-after-privmsg": "privmsg-delivered", "copy-after-msg": "msg-answered",
 		"signed-copy-after-msg": "msg-answered", "blank-after-cmderr": "unknown-command", "blank-after-loginerr": "name-taken",
-		"blank-after-msgerr": "privmsg-needs-login",
+		"blank-after-msgerr": "privmsg-needs-login", "hint-after-cmderr": "unknown-command", "list-after-cmderr": "unknown-command",
+		"refusal-after-cmderr": "unknown-command", "hint-after-loginerr": "name-taken", "hint-after-msgerr": "privmsg-needs-login",
+		"welcome-after-loginok": "login", "private-welcome-after-loginok": "login",
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()

@@ -165,7 +165,7 @@ func loginAccepted(t *conform.ServerT) {
 		h.Says = "the extra lines about clients with a login"
 	}
 	if len(more) > 0 {
-		t.Overlook(withTrailer(h, "login", "loginok", more, refusals))
+		t.Overlook(withTrailer(withWelcome(h, more), "login", "loginok", more, refusals))
 		failTrailer(t, alice, secondLine, "loginok", more[0])
 	}
 	if len(notices) > 0 {
@@ -331,7 +331,7 @@ func nameTaken(t *conform.ServerT) {
 		}
 		return overlookRefusal(t, bob, got, inUse, alice.Name, "login "+invalidName(t))
 	}))
-	noEmptyLine(t, bob, inUse)
+	onlyRefusal(t, bob, inUse, trailer(t, bob, inUse))
 }
 
 func nameOwn(t *conform.ServerT) {

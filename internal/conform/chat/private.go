@@ -9,6 +9,8 @@ import (
 	"parley/proto"
 )
 
+const unauthorized = "msgerr unauthorized"
+
 // private has the checks of private messages.
 var private = []*conform.Check{
 	{
@@ -169,7 +171,7 @@ func privmsgOnlyRecipient(t *conform.ServerT) {
 	nextOfDave()
 	alice.Send(privmsg(bob.Name, t.Text("for bob only")))
 	if _, ok := bob.Line(t.Timeout()); !ok {
-		if got, _ := alice.Line(conform.Silence); got == "msgerr unauthorized" {
+		if got, _ := alice.Line(conform.Silence); got == unauthorized {
 			t.FailBecause("it overlooks the sender's login: check the condition, and store the login for each connection", conform.WrongLine,
 				"a private message to bob", "alice got %s", conform.Quote(got+"\n"))
 		}
@@ -210,14 +212,14 @@ func privmsgWholeText(t *conform.ServerT) {
 func privmsgNeedsLogin(t *conform.ServerT) {
 	bob, alice := member(t, "bob"), t.Connect("alice")
 	alice.Send(privmsg(bob.Name, t.Text("without a name")))
-	alice.Expect(conform.Exactly("msgerr unauthorized").Because(func(got string) string {
+	alice.Expect(conform.Exactly(unauthorized).Because(func(got string) string {
 		if got == "msgok 1" {
 			return "it does not check whether the sender has logged in"
 		}
 		return ""
 	}))
-	noEmptyLine(t, alice, "msgerr unauthorized")
 	hearsNothing(t, bob, deliversRefused)
+	onlyRefusal(t, alice, unauthorized, trailer(t, alice, unauthorized))
 }
 
 func privmsgAfterFailedLogin(t *conform.ServerT) {
@@ -230,7 +232,7 @@ func privmsgAfterFailedLogin(t *conform.ServerT) {
 			answer(t, p)
 			p.Send(privmsg(t.Name("nobody"), t.Text("may I?")))
 		}
-		alice.ExpectLine("msgerr unauthorized")
+		alice.ExpectLine(unauthorized)
 		bob.ExpectLine(incorrectRecipient)
 	}
 }
@@ -302,7 +304,7 @@ func privmsgOrderOfErrors(t *conform.ServerT) {
 	t.Note("Before alice's login, the missing login is the first error, whatever else is wrong.")
 	for _, line := range []string{"privmsg", "privmsg " + nobody, privmsg(nobody, t.Text("hi"))} {
 		alice.Send(line)
-		alice.ExpectLine("msgerr unauthorized")
+		alice.ExpectLine(unauthorized)
 	}
 	alice.Send("login " + alice.Name)
 	if answer(t, alice) != "loginok" {

@@ -48,11 +48,7 @@ func withTrailer(h conform.Habit, command, answer string, lines []string, refusa
 	if refusals {
 		words = append(words, strings.TrimSuffix(word, "ok")+"err")
 	}
-	var wants []conform.Want
-	for _, line := range lines {
-		start := startOf(line)
-		wants = append(wants, conform.Want{Is: func(got string) bool { return startOf(got) == start }})
-	}
+	wants := startsOf(lines)
 	h.Trailer = func(sent, got string) []conform.Want {
 		// After a missing answer, that of the fence seems to belong to another command.
 		if first, _, _ := strings.Cut(got, " "); slices.Contains(words, first) && (sent == command || word == "supported") {
@@ -79,6 +75,27 @@ func followsRefusal(t *conform.ServerT, p *conform.Peer) bool {
 		follows = follows || more
 	}
 	return follows
+}
+
+// withWelcome adds to h that it drops messages like those among the lines, which a login has caused.
+// They are no trailer, because they may go to other clients too.
+func withWelcome(h conform.Habit, lines []string) conform.Habit {
+	for _, line := range lines {
+		if drop, shape := h.Drop, shapeOf(line); isMessage(line) {
+			h.Drop = func(got string) bool { return shapeOf(got) == shape || drop != nil && drop(got) }
+		}
+	}
+	return h
+}
+
+// startsOf returns wants for lines that begin like these. It omits messages, which no answer brings.
+func startsOf(lines []string) (wants []conform.Want) {
+	for _, line := range lines {
+		if start := startOf(line); !isMessage(line) {
+			wants = append(wants, conform.Want{Is: func(got string) bool { return startOf(got) == start }})
+		}
+	}
+	return wants
 }
 
 // startOf returns the first word of a line, or nothing for a name. The rest may repeat the client's text.
@@ -111,15 +128,27 @@ func failTrailer(t *conform.ServerT, p *conform.Peer, cause, answer, next string
 	t.FailBecause(cause, conform.ExtraLine, "only "+conform.Quote(answer+"\n"), "after it, %s got %s", p.Who, conform.Quote(next+"\n"))
 }
 
-// noEmptyLine fails the check if an empty line follows the refusal which p has just got. line-end sees no
-// refusal, so other checks learn here to overlook it.
-func noEmptyLine(t *conform.ServerT, p *conform.Peer, refusal string) {
-	t.Pause(conform.Gap)
-	if next, ok := p.Peek(); !ok || next != "" {
+// onlyRefusal fails the check if any lines have followed the refusal which p has got. Other checks then
+// overlook them, unless one is the answer of a command that the server has run anyway.
+func onlyRefusal(t *conform.ServerT, p *conform.Peer, refusal string, lines []string) {
+	switch {
+	case len(lines) == 0:
 		return
-	}
-	if next, ok := p.Line(conform.Gap); ok && next == "" { // unless it is overlooked already
+	case len(lines) == 1 && lines[0] == "": // line-end sees no refusal
 		t.Overlook(conform.EmptyLines())
-		failTrailer(t, p, conform.TwoNewlines, refusal, next)
+		failTrailer(t, p, conform.TwoNewlines, refusal, "")
+	case slices.ContainsFunc(lines, func(line string) bool { return exactAnswer.MatchString(line) && !conform.IsHelp(line) }):
+		failTrailer(t, p, "", refusal, lines[0])
 	}
+	wants, isText := startsOf(lines), !slices.ContainsFunc(lines, conform.IsHelp)
+	t.Overlook(conform.Habit{
+		Says: conform.Quote(strings.Join(lines, "\n")+"\n") + " after `" + startOf(refusal) + "`",
+		Trailer: func(_, got string) []conform.Want {
+			if got == refusal || isText && startOf(got) == startOf(refusal) { // an answer must count after other refusals
+				return wants
+			}
+			return nil
+		},
+	})
+	failTrailer(t, p, secondLine, refusal, lines[0])
 }

@@ -156,8 +156,8 @@ func (w *wrong) serve(g *guest) {
 		}
 		w.mu.Lock()
 		answer := w.answer(g, line)
-		if word, ok := strings.CutPrefix(w.flaw, "blank-after-"); ok && strings.HasPrefix(answer, word) {
-			answer += "\n"
+		if kind, word, _ := strings.Cut(w.flaw, "-after-"); trailers[kind] != "" && strings.HasPrefix(answer, word) {
+			answer += strings.ReplaceAll(trailers[kind], "NAME", g.name)
 		}
 		if answer != "" || w.flaw == "empty-msgok" {
 			g.out <- answer
