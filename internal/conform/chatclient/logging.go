@@ -229,21 +229,35 @@ func cmderr(t *conform.ClientT) {
 	} else if wrong := react(t, p, asks, unsupported); own(wrong.after, menu) == "" || !unlikeSuccess(wrong.all) {
 		t.Fail(conform.NotShown, "to show an error", "it showed the same after “%s” and “loginok”", unsupported)
 	}
+	refuseOthers(t, p)
+	connectsAgain(t)
+	if t.Step() >= stepInbox && !t.ByHand() && t.Offers("inbox") {
+		showsMissingInbox(t)
+	}
+}
+
+// refuseOthers answers the other commands with an error. The program must go on. Other checks cover
+// whether these commands come.
+func refuseOthers(t *conform.ClientT, p *conform.Peer) {
 	for _, c := range commands(t) {
 		if c.action == "login" || c.optional || t.Step() < c.step || !t.Offers(c.action, c.args...) {
 			continue
 		}
-		from := len(t.Screen())
-		t.Choose(c.action, c.args...)
-		if _, ok := afterQueries(t, p, t.Timeout(), c.line); ok { // other checks cover the command
-			p.Send(unsupported)
-		} else {
-			t.Returns(from, "")
+		comes := func(p *conform.Peer) bool {
+			t.Choose(c.action, c.args...)
+			_, ok := afterQueries(t, p, t.Timeout(), c.line)
+			return ok
 		}
-	}
-	connectsAgain(t)
-	if t.Step() >= stepInbox && !t.ByHand() && t.Offers("inbox") {
-		showsMissingInbox(t)
+		if from := whenSettled(t); comes(p) {
+			p.Send(unsupported)
+		} else if !t.Manages(func() { t.Returns(from, "") }) {
+			t.NotCrashed("")
+			t.Note("The program does not react. A new copy shows whether the error or this command is the reason.")
+			if comes(loggedIn(t)) {
+				t.Fail(conform.Timeout, "to show its menu again", "after “%s” it did not react any more", unsupported)
+			}
+			p = loggedIn(t)
+		}
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 // styled is a part of a client, with the style that its argument names. It shows refusals in its own words.
 const styled = `
 import contextlib, socket, sys, textwrap, time
-style, state, blocked_until, last = sys.argv[1], "anonymous", 0, ""
+style, state, blocked_until, last, is_behind = sys.argv[1], "anonymous", 0, "", False
 def ask(command):
     global is_behind
     began = time.time()
-    conn.sendall(command.encode() + b"\n")
+    conn.sendall({"forgets a newline": b"users", "forgets a flush": b""}.get(command == "users" and style, command.encode() + b"\n"))
     line = conn.recv(99)
     assert style != "impatient" or time.time() - began < 1.1
     is_behind = style == "out of step" and line[-1:] != b"\n"
@@ -39,6 +39,8 @@ def refusal(name, is_taken):
 while choice := input("> "):
     if choice == "1":
         conn = socket.create_connection((sys.argv[2], sys.argv[3]))
+        if style == "asks on without sync":
+            continue
         answer = ask("sync")
         if style == "translates a full server" and answer != "modeok":
             print("No room." if "full" in answer else "Failed.")
@@ -56,7 +58,9 @@ while choice := input("> "):
             print(last * last.startswith("Taken"), flush=True)
             time.sleep(0.02)
         answer = ask("login " + name)
-        if style == "renames anyway" and state == "authorized":
+        if style == "asks on without sync":
+            print(answer, ask("inbox"))
+        elif style == "renames anyway" and state == "authorized":
             print("Renamed.")
         elif answer == "loginok":
             print(state := "authorized")
@@ -87,7 +91,9 @@ while choice := input("> "):
     elif choice == "8":
         print(textwrap.fill(ask("joke"), 40 if style == "wraps words" else 10, subsequent_indent="\t"))
     elif choice == "4" and (text := input("Text: ")) and time.time() > blocked_until:
-        print(answer := ask("msg " + text))
+        print(answer := ask("msg " + text), flush=True)
+        if style == "hangs after cmderr" and answer.startswith("cmderr"):
+            conn.recv(1)
         if "blocked" in answer:
             blocked_until = time.time() + int(answer.split()[-2])
 `
@@ -106,6 +112,24 @@ func TestClientFindsItselfAmongTheUsers(t *testing.T) {
 	}
 }
 
+// An asynchronous client needs no sync, but its first word must not have a mark either.
+func TestMarkInFrontOfAsync(t *testing.T) {
+	t.Parallel()
+	const marked = `
+import socket, sys, threading
+input("> ")
+conn = socket.create_connection(tuple(sys.argv[1:]))
+conn.sendall("async\n".encode("utf-8-sig"))
+threading.Thread(target=lambda: [print(line, flush=True) for line in conn.makefile()], daemon=True).start()
+while True:
+    input("> ")
+`
+	results := run(t, conform.Options{Programs: started(t, "python3", "-c", marked, "{host}", "{port}"), Only: []string{"client-sync"}}).Results
+	if r := results[len(results)-1]; r.Status != conform.Failed || r.Habit == nil {
+		t.Error(describe(r))
+	}
+}
+
 func TestStyles(t *testing.T) {
 	for style, c := range map[string]struct {
 		check string
@@ -121,6 +145,10 @@ func TestStyles(t *testing.T) {
 		"closes at cmderr":       {"client-cmderr", false},
 		"hides a missing inbox":  {"client-cmderr", true},
 		"syncs before the inbox": {"client-cmderr", false},
+		"forgets a newline":      {"client-cmderr", false},
+		"forgets a flush":        {"client-cmderr", false},
+		"hangs after cmderr":     {"client-cmderr", true},
+		"asks on without sync":   {"client-sync", true},
 		"obeys a block":          {"client-public-refused", false},
 		"out of step":            {"client-segments", true},
 		"impatient":              {"client-late-answer", true},

@@ -67,6 +67,7 @@ func sync(t *conform.ClientT) {
 	from, text := len(t.Screen()), t.Text("good morning")
 	if showsAtOnce(t, p, from, text) {
 		t.Learn(inAsyncMode)
+		refuseMark(t, line)
 		t.Remark("it stays in asynchronous mode, and shows messages as they come")
 		return
 	}
@@ -112,7 +113,8 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	t.Choose("login", name)
 	line, _ := p.Line(t.Timeout())
 	if refuseMark(t, line); sends("login " + name).Is(line) {
-		if p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
+		_, goesOn := p.Line(conform.Silence) // then it has taken the message for the answer, and would show ours next
+		if !goesOn && p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
 			return true
 		}
 		t.Overlook(conform.Habit{Says: "the missing “sync”"})
@@ -140,7 +142,7 @@ func failIfMarked(t *conform.ClientT, p *conform.Peer) {
 // other checks overlook that.
 func whyUnended(t *conform.ClientT, p *conform.Peer) func(part string) string {
 	return func(part string) string {
-		if strings.Trim(part, conform.Marks) == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
+		if strings.Trim(part, conform.Marks+" ") == "sync" && t.Step() >= stepLogin && !t.ByHand() && t.Offers("login", user(t)) && p.TrySend("modeok\n") {
 			t.Note("The line has no end. If the next one has, the other checks can continue.")
 			t.Manages(func() {
 				t.Choose("login", user(t))

@@ -22,6 +22,7 @@ var openings = map[string][]string{
 	"terse-marked-users":   {conform.BOM + "users"},
 	"terse-marked-async":   {conform.BOM + "async"},
 	"terse-marked-unended": {conform.BOM + "sync"},
+	"terse-spaced-unended": {"sync "},
 	"terse-marked-login":   {},
 }
 
@@ -52,7 +53,7 @@ func runTerse(name, address string, screen io.Writer) (err error) {
 		if name == "terse-login-with-nul" && command != "sync" {
 			end += "\x00"
 		}
-		if name == "terse-marked-unended" && strings.HasSuffix(command, "sync") {
+		if strings.HasSuffix(name, "-unended") && strings.Contains(command, "sync") {
 			end = ""
 		}
 		if name == "terse-marked-login" {
@@ -126,7 +127,7 @@ func TestRefusalWithTheName(t *testing.T) {
 func TestOneFailureDespiteAStyle(t *testing.T) {
 	for name, want := range map[string]string{
 		"terse-login-with-nul": "client-login-refused", "terse-async-users": "client-sync", "terse-users": "client-sync",
-		"terse-marked-unended": "client-sync",
+		"terse-marked-unended": "client-sync", "terse-spaced-unended": "client-sync",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
