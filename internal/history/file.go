@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"net/url"
 	"os"
@@ -86,17 +87,27 @@ type file struct {
 	asking chan struct{}
 }
 
-// openFile opens a file, and creates a missing one. It leaves files of other programs as
+// openFile opens a file. For a server, it creates a missing one. It leaves files of other programs as
 // they are. present reports whether the name still belongs to this file, see [guarded].
-func openFile(name string, mayCreate bool, present func() error) (*file, error) {
+func openFile(name string, isServer bool, present func() error) (*file, error) {
 	info, err := os.Stat(name)
 	switch {
-	case err != nil && !mayCreate:
+	case err != nil && !isServer:
 		return nil, err
 	case err == nil && info.IsDir():
 		return nil, errDirectory
-	case err == nil && info.Size() == 0 && !mayCreate:
+	case err == nil && info.Size() == 0 && !isServer:
 		return nil, errForeign
+	}
+	// SQLite would open an empty log without the permission to write, and then correct its mode.
+	switch log, err := os.OpenFile(name+"-wal", os.O_RDWR, 0); {
+	case errors.Is(err, fs.ErrPermission):
+		return nil, adviseWriter(err)
+	case err == nil:
+		defer log.Close()
+		if isServer && !lockByName { // SQLite may need seconds to recover a log; see [checkName]
+			_ = tryLock(log) // lockLog reports a failure
+		}
 	}
 	f := &file{name: name, present: present, inherited: logSize(name) > 0, retry: retryTime, asking: make(chan struct{}, 1)}
 	// A full temporary folder must not prevent a change.

@@ -20,14 +20,21 @@ import (
 
 const smallDisk = 2 << 20
 
-// onSmallDisk runs a test with the name of a history on a separate disk. A mount needs a
-// namespace, and so another process.
+// onSmallDisk runs a test with the name of a history on a separate disk.
 func onSmallDisk(t *testing.T, test func(t *testing.T, file string)) {
 	t.Helper()
-	const variable = "TEST_SMALL_DISK"
-	if disk := os.Getenv(variable); disk != "" {
+	inMountNamespace(t, func(disk string) {
 		must(t, syscall.Mount("none", disk, "tmpfs", 0, fmt.Sprint("size=", smallDisk)))
 		synctest.Test(t, func(t *testing.T) { test(t, filepath.Join(disk, "h.db")) })
+	})
+}
+
+// inMountNamespace runs a test in another process, which may mount something on an empty folder.
+func inMountNamespace(t *testing.T, test func(folder string)) {
+	t.Helper()
+	const variable = "TEST_MOUNT_POINT"
+	if folder := os.Getenv(variable); folder != "" {
+		test(folder)
 		return
 	}
 	if out, err := exec.CommandContext(t.Context(), "unshare", "-rm", "true").CombinedOutput(); err != nil {

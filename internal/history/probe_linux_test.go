@@ -1,8 +1,11 @@
 package history
 
 import (
+	"database/sql"
+	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -24,6 +27,31 @@ func TestShortLockIsNoOtherName(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// SQLite may need seconds to recover a large log. Here it waits for another connection instead.
+func TestSlowStartIsNoOtherName(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "h.db")
+	other, err := sql.Open("sqlite", name+"?_pragma=locking_mode(EXCLUSIVE)")
+	if err == nil {
+		_, err = other.Exec("PRAGMA journal_mode = WAL; BEGIN IMMEDIATE; COMMIT")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var server sync.WaitGroup
+	server.Go(func() {
+		if l, err := Open(Options{File: name}); err == nil {
+			l.Close(t.Context())
+		}
+	})
+	for until := time.Now().Add(startTime); !isHeld(name, "") && time.Now().Before(until); {
+		runtime.Gosched()
+	}
+	if err := errors.Join(checkName(name), other.Close()); err != nil {
+		t.Error(err)
+	}
+	server.Wait()
 }
 
 // Another command looks at the same locks. That must not pass for the lock of a server.

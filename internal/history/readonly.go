@@ -29,7 +29,7 @@ func readOnly(name string, do func(*file) error) error {
 	}
 	if hasLog(name) {
 		err := readWith(name, "mode=ro", do)
-		if hasCode(err, cannotWrite) && !hasLog(name) { // its server has just stopped
+		if (hasCode(err, cannotWrite) || errors.Is(err, errCannotOpen)) && !hasLog(name) { // its server has just stopped
 			return readOnly(name, do)
 		}
 		return err

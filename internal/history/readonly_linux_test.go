@@ -108,15 +108,18 @@ func TestWriteProtectedPartIsNamed(t *testing.T) {
 	if !withoutRoot(t) {
 		return
 	}
-	for _, part := range []string{"-wal", "-shm"} {
+	for _, c := range []struct {
+		part string
+		size int
+	}{{"-wal", 0}, {"-wal", 32 << 10}, {"-shm", 32 << 10}} {
 		file := stored(t, "one")
-		must(t, os.WriteFile(file+part, make([]byte, 32<<10), 0o400))
+		must(t, os.WriteFile(file+c.part, make([]byte, c.size), 0o400))
 		h, err := history.Open(history.Options{File: file})
 		if err == nil {
 			h.Close(t.Context())
 		}
-		if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), part) {
-			t.Errorf("%s: %v", part, err)
+		if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), c.part) {
+			t.Errorf("%v: %v", c, err)
 		}
 	}
 }
@@ -128,6 +131,23 @@ func TestReadingWhileTheServerStops(t *testing.T) {
 	}
 	file := stored(t, "one")
 	folder := filepath.Dir(file)
+	readWhileStopping(t, file, file, func() error { return os.Chmod(folder, 0o500) })
+	must(t, os.Chmod(folder, 0o700))
+}
+
+// On a read-only mount, SQLite reports another error.
+func TestReadingAMountWhileTheServerStops(t *testing.T) {
+	inMountNamespace(t, func(disk string) {
+		file := stored(t, "one")
+		must(t, syscall.Mount(filepath.Dir(file), disk, "", syscall.MS_BIND, ""))
+		must(t, syscall.Mount("", disk, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+		readWhileStopping(t, file, filepath.Join(disk, filepath.Base(file)), func() error { return nil })
+	})
+}
+
+// readWhileStopping reads a file by a name. protect must make its folder read-only.
+func readWhileStopping(t *testing.T, file, name string, protect func() error) {
+	t.Helper()
 	server, err := sql.Open("sqlite", file+"?_pragma=locking_mode(EXCLUSIVE)")
 	must(t, err)
 	_, err = server.Exec("BEGIN IMMEDIATE; COMMIT")
@@ -139,13 +159,12 @@ func TestReadingWhileTheServerStops(t *testing.T) {
 	must(t, err)
 
 	read := make(chan bool)
-	go func() { read <- history.Owns(file) }()
+	go func() { read <- history.Owns(name) }()
 	_, err = syscall.Read(watch, make([]byte, 4096))
-	must(t, errors.Join(err, os.Remove(file+"-wal"), os.Chmod(folder, 0o500), server.Close()))
+	must(t, errors.Join(err, os.Remove(file+"-wal"), protect(), server.Close()))
 	if !<-read {
 		t.Error("it could not read the file")
 	}
-	must(t, os.Chmod(folder, 0o700))
 }
 
 // A commit writes the header of the -shm file twice. A reader that cannot write may see the copies differ.
