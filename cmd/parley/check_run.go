@@ -59,6 +59,7 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 // grade of another program.
 func (f *checkFlags) refuse(w world, kind conform.Target) func(*cobra.Command, error) error {
 	return func(cmd *cobra.Command, wrong error) error {
+		f.opts.Timeout = conform.DefaultTimeout // a wrong value leaves 0, whose error would hide this one
 		return f.check(cmd.Context(), w, kind, func() error { return flagError(cmd, wrong) })
 	}
 }

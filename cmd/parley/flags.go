@@ -71,6 +71,8 @@ func looksLike(kind string) string {
 		return "the name of a file, or - for standard output"
 	case "int":
 		return "a whole number"
+	case "uint64":
+		return "a whole number, 0 or more"
 	case "float64":
 		return "a number"
 	case "duration":
