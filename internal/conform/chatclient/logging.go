@@ -248,15 +248,24 @@ func refuseOthers(t *conform.ClientT, p *conform.Peer) {
 			_, ok := afterQueries(t, p, t.Timeout(), c.line)
 			return ok
 		}
-		if from := whenSettled(t); comes(p) {
+		from := whenSettled(t)
+		if comes(p) {
 			p.Send(unsupported)
-		} else if !t.Manages(func() { t.Returns(from, "") }) {
-			t.NotCrashed("")
-			t.Note("The program does not react. A new copy shows whether the error or this command is the reason.")
-			if comes(loggedIn(t)) {
-				t.Fail(conform.Timeout, "to show its menu again", "after “%s” it did not react any more", unsupported)
-			}
+			continue
+		}
+		if t.ByHand() {
+			continue
+		}
+		reacts := t.Manages(func() { t.Returns(from, "") })
+		t.NotCrashed("")
+		t.Note("No command comes. A new copy of the program shows whether the last error is the reason.")
+		switch p = loggedIn(t); {
+		case !comes(p): // it may wait for the answer
 			p = loggedIn(t)
+		case reacts: // it may have disconnected
+			p.Send(unsupported)
+		default:
+			t.Fail(conform.Timeout, "to show its menu again", "after “%s” it did not react any more", unsupported)
 		}
 	}
 }

@@ -14,7 +14,8 @@ style, state, blocked_until, last, is_behind = sys.argv[1], "anonymous", 0, "", 
 def ask(command):
     global is_behind
     began = time.time()
-    conn.sendall({"forgets a newline": b"users", "forgets a flush": b""}.get(command == "users" and style, command.encode() + b"\n"))
+    if style != "no flush after " + command.split()[0]:
+        conn.sendall(command.encode() + b"\n" * (style != "no newline after " + command.split()[0]))
     line = conn.recv(99)
     assert style != "impatient" or time.time() - began < 1.1
     is_behind = style == "out of step" and line[-1:] != b"\n"
@@ -39,7 +40,7 @@ def refusal(name, is_taken):
 while choice := input("> "):
     if choice == "1":
         conn = socket.create_connection((sys.argv[2], sys.argv[3]))
-        if style == "asks on without sync":
+        if style.endswith("without sync"):
             continue
         answer = ask("sync")
         if style == "translates a full server" and answer != "modeok":
@@ -52,6 +53,12 @@ while choice := input("> "):
         print(refusal(name := input("Name: "), True), flush=True)
         time.sleep(0.02)
         conn.sendall(f"login {name}\n".encode())
+    elif choice == "3" and style == "asks twice without sync":
+        conn.sendall(f"login {input('Name: ')}\nusers\n".encode())
+        for line in conn.makefile():
+            print(line)
+            if line.startswith("users"):
+                break
     elif choice == "3":
         name = input("Name: ")
         if style == "recalls the last":
@@ -135,24 +142,25 @@ func TestStyles(t *testing.T) {
 		check string
 		fails bool
 	}{
-		"with the state":         {"client-segments", false},
-		"with a capital":         {"client-segments", false},
-		"more for one reason":    {"client-login-refused", false},
-		"crashes at cmderr":      {"client-cmderr", true},
-		"more the second time":   {"client-login-refused", true},
-		"renames anyway":         {"client-login-refused", true},
-		"recalls the last":       {"client-segments", false},
-		"closes at cmderr":       {"client-cmderr", false},
-		"hides a missing inbox":  {"client-cmderr", true},
-		"syncs before the inbox": {"client-cmderr", false},
-		"forgets a newline":      {"client-cmderr", false},
-		"forgets a flush":        {"client-cmderr", false},
-		"hangs after cmderr":     {"client-cmderr", true},
-		"asks on without sync":   {"client-sync", true},
-		"obeys a block":          {"client-public-refused", false},
-		"out of step":            {"client-segments", true},
-		"impatient":              {"client-late-answer", true},
-		"until silence":          {"client-byte-by-byte", true},
+		"with the state":          {"client-segments", false},
+		"with a capital":          {"client-segments", false},
+		"more for one reason":     {"client-login-refused", false},
+		"crashes at cmderr":       {"client-cmderr", true},
+		"more the second time":    {"client-login-refused", true},
+		"renames anyway":          {"client-login-refused", true},
+		"recalls the last":        {"client-segments", false},
+		"closes at cmderr":        {"client-cmderr", false},
+		"hides a missing inbox":   {"client-cmderr", true},
+		"syncs before the inbox":  {"client-cmderr", false},
+		"no newline after msg":    {"client-cmderr", false},
+		"no flush after users":    {"client-cmderr", false},
+		"hangs after cmderr":      {"client-cmderr", true},
+		"asks on without sync":    {"client-sync", true},
+		"asks twice without sync": {"client-sync", false},
+		"obeys a block":           {"client-public-refused", false},
+		"out of step":             {"client-segments", true},
+		"impatient":               {"client-late-answer", true},
+		"until silence":           {"client-byte-by-byte", true},
 
 		"wraps words":              {"client-joke", false},
 		"wraps the inbox":          {"client-inbox-utf8", false},

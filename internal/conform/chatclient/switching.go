@@ -113,13 +113,27 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	t.Choose("login", name)
 	line, _ := p.Line(t.Timeout())
 	if refuseMark(t, line); sends("login " + name).Is(line) {
-		_, goesOn := p.Line(conform.Silence) // then it has taken the message for the answer, and would show ours next
-		if !goesOn && p.TrySend("loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
+		if answers := holdAnswers(t, p); p.TrySend("loginerr "+taken+"\n"+answers) && showsBoth(t, from, text, taken) {
 			return true
 		}
 		t.Overlook(conform.Habit{Says: "the missing “sync”"})
 	}
 	return false
+}
+
+// holdAnswers sends a message for each query that follows a login, and returns their answers. A program that
+// takes messages for answers would otherwise read and show the refusal after its query.
+func holdAnswers(t *conform.ClientT, p *conform.Peer) (answers string) {
+	for range maxLast {
+		line, _ := p.Line(conform.Silence)
+		answer, ok := answerToQuery(p, line)
+		if !ok {
+			break
+		}
+		p.TrySend("msg " + t.Name("bob") + " " + t.Text("anybody here") + "\n")
+		answers += answer + "\n"
+	}
+	return answers
 }
 
 // refuseMark fails the check if a line begins with a mark. The run then names it, and overlooks it
