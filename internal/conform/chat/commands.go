@@ -85,8 +85,10 @@ func unknownCommand(t *conform.ServerT) {
 			t.OverlookUnended(part)
 			return oneUnended
 		}))
-		if sent == "dance" { // a server may have split the longer line
+		if sent == "dance" { // too short to be split, so a second error is a trailer too
 			onlyRefusal(t, alice, notSupported, following(t, alice))
+		} else {
+			onlyRefusal(t, alice, notSupported, trailer(t, alice, notSupported))
 		}
 	}
 }

@@ -160,8 +160,8 @@ func TestNoticeOfLoginFailsOneCheck(t *testing.T) {
 
 // trailers are what a flaw such as blank-after-cmderr adds to an answer.
 var trailers = map[string]string{
-	"blank": "\n", "hint": "\nTry again.", "list": "\nsupported msg help", "refusal": "\ncmderr command not supported",
-	"welcome": "\nmsg server Welcome, NAME", "private-welcome": "\nprivmsg server Welcome, NAME\nBe nice.",
+	"blank": "\n", "blanks": "\n\n", "hint": "\nTry again.", "list": "\nsupported msg help", "refusal": "\ncmderr command not supported",
+	"welcome": "\nmsg server Welcome, NAME", "varied-welcome": "\nmsg server WORD NAME", "private-welcome": "\nprivmsg server Welcome, NAME\nBe nice.",
 }
 
 // The extra line looks like an answer, which other checks must still get.
@@ -171,13 +171,14 @@ func TestTrailerFailsOneCheck(t *testing.T) {
 		"error-after-privmsg": "privmsg-delivered", "accepts-private-twice": "privmsg-delivered",
 		"no-break-after-login": "login", "no-break-after-privmsg": "privmsg-delivered", "copy-after-msg": "msg-answered",
 		"signed-copy-after-msg": "msg-answered", "blank-after-cmderr": "unknown-command", "blank-after-loginerr": "name-taken",
-		"blank-after-msgerr": "privmsg-needs-login", "hint-after-cmderr": "unknown-command", "list-after-cmderr": "unknown-command",
-		"refusal-after-cmderr": "unknown-command", "hint-after-loginerr": "name-taken", "hint-after-msgerr": "privmsg-needs-login",
-		"welcome-after-loginok": "login", "private-welcome-after-loginok": "login",
+		"blank-after-msgerr": "privmsg-needs-login", "blank-after-arguments": "unknown-command", "hint-after-cmderr": "unknown-command", "list-after-cmderr": "unknown-command",
+		"refusal-after-cmderr": "unknown-command", "hint-after-loginerr user": "name-taken", "hint-after-msgerr un": "privmsg-needs-login",
+		"hint-after-loginerr incorrect": "name-format", "refusal-after-msgerr incorrect": "privmsg-unknown-recipient",
+		"welcome-after-loginok": "login", "varied-welcome-after-loginok": "login", "blanks-after-loginerr": "name-taken", "private-welcome-after-loginok": "login",
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()
-			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "privmsg-whole-name", "answers-in-order", "ten-in-one-segment"}
+			only := []string{check, "unknown-command", "name-taken", "users-rename", "msg-count", "privmsg-to-oneself", "privmsg-needs-login", "privmsg-whole-name", "answers-in-order", "ten-in-one-segment", "name-with-space"}
 			for _, r := range run(t, chat.Checks(), conform.Options{Address: startWrong(t, flaw), Only: only}).Results {
 				if failed := r.Status == conform.Failed || r.Status == conform.Skipped; failed != (r.Check.ID == check) || failed && r.Cause == "" {
 					t.Errorf("%s %s: %s; cause: %q", r.Check.ID, r.Status, r.Message, r.Cause)

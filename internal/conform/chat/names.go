@@ -43,7 +43,7 @@ var names = []*conform.Check{
 		},
 	},
 	{
-		ID: "name-format", Rule: proto.P23, Also: []proto.Rule{proto.P21}, Step: loginFrom, Points: 1, Wave: 2,
+		ID: "name-format", Rule: proto.P23, Also: []proto.Rule{proto.P21}, Step: loginFrom, Points: 1, Wave: 3, // an empty line after each refusal fails name-taken
 		Title:      "A name with any other character is refused with `" + badFormat + "`",
 		Hint:       "Check every character of the name before you check whether the name is taken.",
 		Needs:      []string{"login"},
@@ -253,7 +253,7 @@ func givenNameSkipsTaken(t *conform.ServerT) {
 
 func nameFormat(t *conform.ServerT) {
 	alice := t.Connect("alice")
-	for _, bad := range []string{"_", "-", ".", "!", "@", ":", "'"} {
+	for i, bad := range []string{"_", "-", ".", "!", "@", ":", "'"} {
 		name := t.Name("al" + bad + "ice")
 		alice.Send("login " + name)
 		alice.Expect(conform.Exactly(badFormat).Because(func(got string) string {
@@ -262,6 +262,9 @@ func nameFormat(t *conform.ServerT) {
 			}
 			return ""
 		}))
+		if i == 0 {
+			onlyRefusal(t, alice, badFormat, trailer(t, alice, badFormat))
+		}
 	}
 	for _, bad := range []string{"æ", "é", "名", "٣"} {
 		name := t.Name("al" + bad + "ice")

@@ -39,7 +39,7 @@ var private = []*conform.Check{
 		TestServer: privmsgNeedsLogin,
 	},
 	{
-		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 2,
+		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 3, // as name-format
 		Title:      "A private message to an unknown name is refused with `msgerr incorrect recipient`",
 		Hint:       "If no client in the collection has the name, send this error.",
 		TestServer: privmsgUnknownRecipient,
@@ -244,6 +244,7 @@ func privmsgUnknownRecipient(t *conform.ServerT) {
 	alice.Expect(conform.Exactly(incorrectRecipient).Because(func(got string) string {
 		return overlookRefusal(t, t.Connect("bob"), got, incorrectRecipient, nobody, privmsg(alice.Name, t.Text("without a name")))
 	}))
+	onlyRefusal(t, alice, incorrectRecipient, trailer(t, alice, incorrectRecipient))
 }
 
 func privmsgWholeName(t *conform.ServerT) {

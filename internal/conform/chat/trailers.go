@@ -81,11 +81,20 @@ func followsRefusal(t *conform.ServerT, p *conform.Peer) bool {
 // They are no trailer, because they may go to other clients too.
 func withWelcome(h conform.Habit, lines []string) conform.Habit {
 	for _, line := range lines {
-		if drop, shape := h.Drop, shapeOf(line); isMessage(line) {
-			h.Drop = func(got string) bool { return shapeOf(got) == shape || drop != nil && drop(got) }
+		if drop, form := h.Drop, welcomeForm(line); isMessage(line) {
+			h.Drop = func(got string) bool { return welcomeForm(got) == form || drop != nil && drop(got) }
 		}
 	}
 	return h
+}
+
+// welcomeForm returns what a server's own messages share: an invented sender, whose words may be random,
+// or else the words around a client's name.
+func welcomeForm(line string) string {
+	if words := strings.Fields(line); len(words) > 1 && !hasDigit(words[1]) {
+		return words[0] + "\n" + words[1]
+	}
+	return shapeOf(line)
 }
 
 // startsOf returns wants for lines that begin like these. It omits messages, which no answer brings.
@@ -129,22 +138,22 @@ func failTrailer(t *conform.ServerT, p *conform.Peer, cause, answer, next string
 }
 
 // onlyRefusal fails the check if any lines have followed the refusal which p has got. Other checks then
-// overlook them, unless one is the answer of a command that the server has run anyway.
+// overlook them after the same refusal, unless one is the answer of a command that the server has run anyway.
 func onlyRefusal(t *conform.ServerT, p *conform.Peer, refusal string, lines []string) {
 	switch {
 	case len(lines) == 0:
 		return
-	case len(lines) == 1 && lines[0] == "": // line-end sees no refusal
+	case strings.Join(lines, "") == "": // line-end sees no refusal
 		t.Overlook(conform.EmptyLines())
 		failTrailer(t, p, conform.TwoNewlines, refusal, "")
 	case slices.ContainsFunc(lines, func(line string) bool { return exactAnswer.MatchString(line) && !conform.IsHelp(line) }):
 		failTrailer(t, p, "", refusal, lines[0])
 	}
-	wants, isText := startsOf(lines), !slices.ContainsFunc(lines, conform.IsHelp)
+	wants := startsOf(lines)
 	t.Overlook(conform.Habit{
-		Says: conform.Quote(strings.Join(lines, "\n")+"\n") + " after `" + startOf(refusal) + "`",
+		Says: conform.Quote(strings.Join(lines, "\n")+"\n") + " after `" + refusal + "`",
 		Trailer: func(_, got string) []conform.Want {
-			if got == refusal || isText && startOf(got) == startOf(refusal) { // an answer must count after other refusals
+			if got == refusal {
 				return wants
 			}
 			return nil

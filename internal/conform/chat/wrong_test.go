@@ -156,8 +156,12 @@ func (w *wrong) serve(g *guest) {
 		}
 		w.mu.Lock()
 		answer := w.answer(g, line)
-		if kind, word, _ := strings.Cut(w.flaw, "-after-"); trailers[kind] != "" && strings.HasPrefix(answer, word) {
-			answer += strings.ReplaceAll(trailers[kind], "NAME", g.name)
+		if kind, start, _ := strings.Cut(w.flaw, "-after-"); trailers[kind] != "" && strings.HasPrefix(answer, start) {
+			word := strings.Map(func(r rune) rune { return 'a' + r%26 }, g.name) // differs for each name
+			answer += strings.NewReplacer("NAME", g.name, "WORD", word).Replace(trailers[kind])
+		}
+		if w.flaw == "blank-after-arguments" && strings.HasPrefix(answer, "cmderr") && strings.Contains(line, " ") {
+			answer += "\n"
 		}
 		if answer != "" || w.flaw == "empty-msgok" {
 			g.out <- answer
@@ -303,7 +307,8 @@ func (w *wrong) find(name string) *guest {
 
 func (w *wrong) login(g *guest, name string) string {
 	switch {
-	case name == "" || strings.Contains(name, " ") || w.flaw == "no-names" || w.flaw == "short-names" && len(name) > 12:
+	case name == "" || strings.Contains(name, " ") || w.flaw == "no-names" || w.flaw == "short-names" && len(name) > 12,
+		strings.HasPrefix(w.flaw, "hint-") && strings.Contains(name, "_"):
 		return "loginerr incorrect username format"
 	case w.find(name) != nil:
 		return "loginerr username already in use"
