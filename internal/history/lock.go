@@ -161,7 +161,7 @@ func checkName(name string) (err error) {
 func compareLocks(name string) error {
 	switch held, logHeld := isHeld(name, ""), isHeld(name, "-wal"); {
 	case held && !logHeld: // even a program that only reads leaves a log next to the other name
-		return errors.New("a server uses this file by another name: use that one, unless its -wal file was deleted")
+		return errors.New("a server uses this file by another name: use that one, unless its -wal file was deleted. If a restore runs, wait for its end")
 	case !held && logHeld:
 		return errors.New("it was moved or replaced while a server uses it: stop that server first")
 	}
