@@ -353,6 +353,9 @@ func (t *ClientT) NotCrashed(cause string) {
 	}
 }
 
+// NotEnded fails the check if the program has ended, with or without an error.
+func (t *ClientT) NotEnded() { t.failIfEnded("to continue", 0) }
+
 // failIfHung fails the check if the program has shown nothing since the last action and
 // does not react to Enter. A warm-up client has no menu that could.
 func (t *ClientT) failIfHung(expected string) {
@@ -360,7 +363,8 @@ func (t *ClientT) failIfHung(expected string) {
 		return
 	}
 	last := t.rig.Last
-	if t.rig.Type("\n") == nil && !t.Await(grace, t.rig.Reacted) {
+	patience := max(grace, t.opts.Timeout/2) // a program may sleep before each menu
+	if t.rig.Type("\n") == nil && !t.Await(patience, t.rig.Reacted) {
 		t.FailBecause(t.whyHung(), Timeout, expected, "it hangs: since %s it has shown nothing, and it does not react to Enter", last)
 	}
 }

@@ -257,7 +257,7 @@ func refuseOthers(t *conform.ClientT, p *conform.Peer) {
 			continue
 		}
 		reacts := t.Manages(func() { t.Returns(from, "") })
-		t.NotCrashed("")
+		t.NotEnded()
 		t.Note("No command comes. A new copy of the program shows whether the last error is the reason.")
 		switch p = loggedIn(t); {
 		case !comes(p): // it may wait for the answer

@@ -9,7 +9,7 @@ import (
 
 // styled is a part of a client, with the style that its argument names. It shows refusals in its own words.
 const styled = `
-import contextlib, socket, sys, textwrap, time
+import contextlib, select, socket, sys, textwrap, time
 style, state, blocked_until, last, is_behind = sys.argv[1], "anonymous", 0, "", False
 def ask(command):
     global is_behind
@@ -59,15 +59,23 @@ while choice := input("> "):
             print(line)
             if line.startswith("users"):
                 break
+    elif choice == "3" and style == "asks on without sync":
+        lines = conn.makefile()
+        for command in "login " + input("Name: "), "inbox":
+            conn.sendall(command.encode() + b"\n")
+            print(lines.readline())
+            time.sleep(0.3)
+    elif choice == "3" and style == "looks soon without sync":
+        conn.sendall(f"login {input('Name: ')}\n".encode())
+        while select.select([conn], [], [], 0.13)[0]:
+            print(conn.recv(999).decode())
     elif choice == "3":
         name = input("Name: ")
         if style == "recalls the last":
             print(last * last.startswith("Taken"), flush=True)
             time.sleep(0.02)
         answer = ask("login " + name)
-        if style == "asks on without sync":
-            print(answer, ask("inbox"))
-        elif style == "renames anyway" and state == "authorized":
+        if style == "renames anyway" and state == "authorized":
             print("Renamed.")
         elif answer == "loginok":
             print(state := "authorized")
@@ -101,6 +109,8 @@ while choice := input("> "):
         print(answer := ask("msg " + text), flush=True)
         if style == "hangs after cmderr" and answer.startswith("cmderr"):
             conn.recv(1)
+        if style == "ends after cmderr" and answer.startswith("cmderr"):
+            break
         if "blocked" in answer:
             blocked_until = time.time() + int(answer.split()[-2])
 `
@@ -137,6 +147,37 @@ while True:
 	}
 }
 
+// This client misses a late answer, but reacts to Enter after its usual pause.
+func TestPauseIsNoHang(t *testing.T) {
+	t.Parallel()
+	const pausing = `
+import select, socket, sys, time
+conns = []
+while True:
+    choice = input("> ")
+    if choice == "1":
+        conns = [socket.create_connection(tuple(sys.argv[1:]))]
+    elif choice == "3":
+        conns[0].sendall(f"login {input('Name: ')}\n".encode())
+    time.sleep(0.5)
+    for conn in select.select(conns, [], [], 0)[0]:
+        print(conn.recv(999).decode())
+`
+	results := run(t, conform.Options{Programs: started(t, "python3", "-c", pausing, "{host}", "{port}"), Only: []string{"client-late-answer"}}).Results
+	if r := results[len(results)-1]; r.Kind != conform.NotShown {
+		t.Error(describe(r))
+	}
+}
+
+func TestEndIsNoHang(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{Programs: started(t, "python3", "-c", styled, "ends after cmderr", "{host}", "{port}"), Step: 9, Only: []string{"client-cmderr"}}
+	results := run(t, opts).Results
+	if r := results[slices.IndexFunc(results, func(r conform.Result) bool { return r.Check.ID == "client-cmderr" })]; r.Kind != conform.Ended {
+		t.Error(describe(r))
+	}
+}
+
 func TestStyles(t *testing.T) {
 	for style, c := range map[string]struct {
 		check string
@@ -157,6 +198,7 @@ func TestStyles(t *testing.T) {
 		"hangs after cmderr":      {"client-cmderr", true},
 		"asks on without sync":    {"client-sync", true},
 		"asks twice without sync": {"client-sync", false},
+		"looks soon without sync": {"client-sync", false},
 		"obeys a block":           {"client-public-refused", false},
 		"out of step":             {"client-segments", true},
 		"impatient":               {"client-late-answer", true},

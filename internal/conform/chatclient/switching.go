@@ -113,27 +113,14 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	t.Choose("login", name)
 	line, _ := p.Line(t.Timeout())
 	if refuseMark(t, line); sends("login " + name).Is(line) {
-		if answers := holdAnswers(t, p); p.TrySend("loginerr "+taken+"\n"+answers) && showsBoth(t, from, text, taken) {
+		// A program that takes messages for answers must not reach the refusal if it sends a few queries.
+		more := strings.Repeat("msg "+t.Name("bob")+" "+t.Text("anybody here")+"\n", len(queries))
+		if p.TrySend(more+"loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
 			return true
 		}
 		t.Overlook(conform.Habit{Says: "the missing “sync”"})
 	}
 	return false
-}
-
-// holdAnswers sends a message for each query that follows a login, and returns their answers. A program that
-// takes messages for answers would otherwise read and show the refusal after its query.
-func holdAnswers(t *conform.ClientT, p *conform.Peer) (answers string) {
-	for range maxLast {
-		line, _ := p.Line(conform.Silence)
-		answer, ok := answerToQuery(p, line)
-		if !ok {
-			break
-		}
-		p.TrySend("msg " + t.Name("bob") + " " + t.Text("anybody here") + "\n")
-		answers += answer + "\n"
-	}
-	return answers
 }
 
 // refuseMark fails the check if a line begins with a mark. The run then names it, and overlooks it
