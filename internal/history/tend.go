@@ -62,7 +62,8 @@ func (l *Log) noteDamage(err error) {
 // reads all the time. When a reader goes, the next commit would copy all that has piled up.
 func (l *Log) tendLog() {
 	copyInCommits := func(pages int) { _, _ = l.file.write.Exec(fmt.Sprint("PRAGMA wal_autocheckpoint = ", pages)) }
-	var held time.Duration // since a large log could last shrink
+	var warnAt time.Time // if a large log cannot shrink by then; a pass may wait seconds for searches
+	isWarned := false
 	l.tend(func(isLarge bool) {
 		if isLarge {
 			copyInCommits(0)
@@ -71,15 +72,25 @@ func (l *Log) tendLog() {
 		if isLarge {
 			defer l.turns.all()()
 			if _, err := l.file.shrinkLog(); err != nil {
-				if held += tendEvery; held == lockTime && errors.Is(err, errLogInUse) {
-					l.log.Warn("the -wal file grows, because a backup or another program still reads the history", "file", l.opts.File)
-				} else if held == lockTime {
-					l.log.Warn("the -wal file grows, because it cannot be copied into the history", "file", l.opts.File, "error", err)
+				if warnAt.IsZero() {
+					warnAt = time.Now().Add(lockTime - tendEvery)
+				} else if !isWarned && !time.Now().Before(warnAt) {
+					isWarned = true
+					l.warnOfGrowth(err)
 				}
 				return
 			}
 		}
-		held = 0
+		warnAt, isWarned = time.Time{}, false
 		copyInCommits(commitPages)
 	})
+}
+
+// warnOfGrowth logs why the log of changes cannot shrink.
+func (l *Log) warnOfGrowth(err error) {
+	if errors.Is(err, errLogInUse) {
+		l.log.Warn("the -wal file grows, because a backup or another program still reads the history", "file", l.opts.File)
+		return
+	}
+	l.log.Warn("the -wal file grows, because it cannot be copied into the history", "file", l.opts.File, "error", err)
 }

@@ -27,3 +27,26 @@ func TestFailingCheckpointsAreLogged(t *testing.T) {
 		}
 	})
 }
+
+// Each attempt to shrink the log waits for the searches that run.
+func TestGrowthIsLoggedInTimeDespiteSearches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		file := newFile(t)
+		h, err := history.Open(history.Options{File: file, Log: slog.New(slog.NewTextHandler(&log, nil))}.WithLimits(64<<10, 0))
+		must(t, err)
+		endRead := holdSnapshot(t, file)
+		fill(t, h, 200<<10)
+		for range 10 {
+			done := h.AllTurns()
+			<-time.After(5 * time.Second)
+			done()
+			synctest.Wait()
+		}
+		endRead()
+		h.Close(t.Context())
+		if strings.Count(log.String(), "wal file grows") != 1 {
+			t.Errorf("the log is %q", &log)
+		}
+	})
+}
