@@ -2,6 +2,7 @@ package chat
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -133,11 +134,15 @@ func inherits(t *conform.ServerT, alice, bob *conform.Peer) {
 	within := afterLeaving(t)
 	t.Note("Bob has disconnected. Alice tries to take his name, for %v.", within)
 	takes(t, alice, bob.Name, within)
-	alice.Send("users")
-	list := answer(t, alice)
-	if strings.Count(list+" ", " "+bob.Name+" ") > 1 { // the checks of P-55 cover whether it is there at all
-		t.FailBecause("the name is free, but the departed client is still in the list", conform.WrongLine, "the name of bob once in the answer to `users`", "alice got %s", conform.Quote(list+"\n"))
+	var list string
+	for range t.Attempts("bob to leave the list", within) { // a server that allows a name twice has let alice in early
+		alice.Send("users")
+		list = answer(t, alice)
+		if _, rest, _ := strings.Cut(list+" ", " "+bob.Name+" "); !slices.Contains(strings.Fields(rest), bob.Name) { // the checks of P-55 cover whether it is there at all
+			return
+		}
 	}
+	t.FailBecause("the name is free, but the departed client is still in the list", conform.WrongLine, "the name of bob once in the answer to `users`", "alice got %s", conform.Quote(list+"\n"))
 }
 
 // takes logs p in with a name that should soon be free.

@@ -11,7 +11,7 @@ import (
 
 // careless has the slip that its argument names. "hold X" does not flush lines that begin with X.
 const careless = `
-import socketserver, sys, threading, contextlib
+import socketserver, sys, threading, time, contextlib
 slip, clients, places, lock = sys.argv[1], [], {}, threading.RLock()
 class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
@@ -34,6 +34,7 @@ class Client(socketserver.StreamRequestHandler):
             for line in self.rfile:
                 with lock:
                     self.send(self.answer(*line.decode().strip().split(" ", 1)))
+        time.sleep({"share names": 0.3, "share names and stay": 60}.get(slip, 0))
         with lock:
             clients.remove(self)
     def answer(self, command, rest=""):
@@ -41,7 +42,7 @@ class Client(socketserver.StreamRequestHandler):
             self.is_bad = not rest.isalnum() and slip != "take any name" or self.is_bad and slip == "keep the flag"
             if self.is_bad:
                 return "loginerr incorrect username format"
-            for owner in (c for c in clients if c.name == rest and not rest.startswith("user")):
+            for owner in (c for c in clients if c.name == rest and not rest.startswith("user") and not slip.startswith("share")):
                 if slip == "replace the owner":
                     clients.remove(owner)
                 return "loginerr username already in use"
@@ -145,6 +146,8 @@ func TestSlips(t *testing.T) {
 		{"drop privmsg", "privmsg-to-one-who-left", conform.DialectCourse, conform.Passed, ""},
 		{"take any name", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""},
 		{"take any name", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
+		{"share names", "name-free-after-close", conform.DialectParley, conform.Passed, ""}, // name-taken covers it
+		{"share names and stay", "name-free-after-close", conform.DialectParley, conform.Failed, "still in the list"},
 		{"hold joke", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
 	} {
 		r := runAlone(t, c.id, conform.Options{Address: startScript(t, careless, c.slip), Dialect: c.dialect})
