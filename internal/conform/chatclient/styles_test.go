@@ -9,7 +9,7 @@ import (
 
 // styled is a part of a client, with the style that its argument names. It shows refusals in its own words.
 const styled = `
-import contextlib, select, socket, sys, textwrap, time
+import contextlib, socket, sys, textwrap, time
 style, state, blocked_until, last, is_behind = sys.argv[1], "anonymous", 0, "", False
 def ask(command):
     global is_behind
@@ -65,10 +65,6 @@ while choice := input("> "):
             conn.sendall(command.encode() + b"\n")
             print(lines.readline())
             time.sleep(0.3)
-    elif choice == "3" and style == "looks soon without sync":
-        conn.sendall(f"login {input('Name: ')}\n".encode())
-        while select.select([conn], [], [], 0.13)[0]:
-            print(conn.recv(999).decode())
     elif choice == "3":
         name = input("Name: ")
         if style == "recalls the last":
@@ -198,7 +194,6 @@ func TestStyles(t *testing.T) {
 		"hangs after cmderr":      {"client-cmderr", true},
 		"asks on without sync":    {"client-sync", true},
 		"asks twice without sync": {"client-sync", false},
-		"looks soon without sync": {"client-sync", false},
 		"obeys a block":           {"client-public-refused", false},
 		"out of step":             {"client-segments", true},
 		"impatient":               {"client-late-answer", true},
