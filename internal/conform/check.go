@@ -70,9 +70,10 @@ type Check struct {
 	// can, and alone: its [Habit] lets the other checks recognise each other's messages.
 	Vital bool
 
-	// Wave is 1, 2 or 3 for a check that is the first to expect some kind of line. The waves run after the
+	// Wave is 1 to 4 for a check that is the first to expect some kind of line. The waves run after the
 	// vital check and before the rest, whose messages would supply a missing flush or newline.
-	// A check that publishes must be alone in its wave. For clients, it marks a check whose findings all others use.
+	// A check that publishes must be alone in its wave. So must the first login, which a server may announce.
+	// For clients, it marks a check whose findings all others use.
 	Wave int
 
 	// One of these runs the check, depending on the target. It ends early if it calls a

@@ -34,14 +34,15 @@ func (r *run) together(checks []*Check) {
 	r.checkAlive(nil)
 }
 
+const lastWave = 4
+
 // wavesOf returns the groups of checks that run before the rest; see [Check.Wave].
 func wavesOf(checks []*Check) [][]*Check {
-	return [][]*Check{
-		WithNeeds(checks, func(c *Check) bool { return c.Vital }),
-		WithNeeds(checks, func(c *Check) bool { return c.Wave == 1 }),
-		WithNeeds(checks, func(c *Check) bool { return c.Wave == 2 }),
-		WithNeeds(checks, func(c *Check) bool { return c.Wave == 3 }),
+	waves := [][]*Check{WithNeeds(checks, func(c *Check) bool { return c.Vital })}
+	for n := 1; n <= lastWave; n++ {
+		waves = append(waves, WithNeeds(checks, func(c *Check) bool { return c.Wave == n }))
 	}
+	return waves
 }
 
 // awaited returns the checks that must end before c begins: those that it needs, and the waves before its own.

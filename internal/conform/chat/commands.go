@@ -12,7 +12,7 @@ import (
 // commands has the checks of small commands, and of rules for all commands.
 var commands = []*conform.Check{
 	{
-		ID: "unknown-command", Rule: proto.P30, Step: answersFrom, Points: 1, Wave: 2,
+		ID: "unknown-command", Rule: proto.P30, Step: answersFrom, Points: 1, Wave: 3,
 		Title:      "An unknown command is answered with `cmderr command not supported`",
 		Hint:       "If no other branch matches the command, send exactly this line, and keep the connection open.",
 		TestServer: unknownCommand,
@@ -46,7 +46,7 @@ var commands = []*conform.Check{
 		TestServer: noArgumentTaken,
 	},
 	{
-		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 3, // after unknown-command, because the answer may be that error
+		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 4, // after unknown-command, because the answer may be that error
 		Title:      "`joke` is answered with `joke` and a joke in one line",
 		Hint:       "Join the lines of a joke. A client would take the text after the first LF for another line.",
 		TestServer: joke,

@@ -12,7 +12,7 @@ import (
 // lists has the checks of the list of users.
 var lists = []*conform.Check{
 	{
-		ID: "users", Rule: proto.P55, Step: listFrom, Points: 1, Wave: 2,
+		ID: "users", Rule: proto.P55, Step: listFrom, Points: 1, Wave: 3,
 		Title:      "`users` is answered with `users` and every name once, including the client's own",
 		Hint:       "Send one line: the word `users`, then a space and a name for each client.",
 		TestServer: users,

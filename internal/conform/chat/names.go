@@ -43,7 +43,7 @@ var names = []*conform.Check{
 		},
 	},
 	{
-		ID: "name-format", Rule: proto.P23, Also: []proto.Rule{proto.P21}, Step: loginFrom, Points: 1, Wave: 3, // an empty line after each refusal fails name-taken
+		ID: "name-format", Rule: proto.P23, Also: []proto.Rule{proto.P21}, Step: loginFrom, Points: 1, Wave: 3,
 		Title:      "A name with any other character is refused with `" + badFormat + "`",
 		Hint:       "Check every character of the name before you check whether the name is taken.",
 		Needs:      []string{"login"},
@@ -64,7 +64,7 @@ var names = []*conform.Check{
 		TestServer: nameLength,
 	},
 	{
-		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 4, Wave: 2,
+		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 4, Wave: 4, // an empty line after each refusal fails a check that costs less
 		Title:      "A name that another client has is refused with `" + inUse + "`",
 		Hint:       "Before you assign a name, compare it with the names of all clients.",
 		Needs:      []string{"login"},

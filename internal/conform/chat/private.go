@@ -14,7 +14,7 @@ const unauthorized = "msgerr unauthorized"
 // private has the checks of private messages.
 var private = []*conform.Check{
 	{
-		ID: "privmsg-delivered", Rule: proto.P51, Step: privateFrom, Points: 2, Wave: 2,
+		ID: "privmsg-delivered", Rule: proto.P51, Step: privateFrom, Points: 2, Wave: 3,
 		Title:      "A private message reaches its recipient as `privmsg SENDER TEXT`, and its sender gets `msgok 1`",
 		Hint:       "Send the sender's name, not the recipient's, in the line to the recipient.",
 		TestServer: privmsgDelivered,
@@ -33,13 +33,13 @@ var private = []*conform.Check{
 		TestServer: privmsgWholeText,
 	},
 	{
-		ID: "privmsg-needs-login", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 2,
+		ID: "privmsg-needs-login", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 3,
 		Title:      "Without a login, a private message is refused with `msgerr unauthorized`",
 		Hint:       "Store for each connection whether it has logged in, and check that first.",
 		TestServer: privmsgNeedsLogin,
 	},
 	{
-		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 3, // as name-format
+		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 4, // an empty line after each refusal fails privmsg-needs-login
 		Title:      "A private message to an unknown name is refused with `msgerr incorrect recipient`",
 		Hint:       "If no client in the collection has the name, send this error.",
 		TestServer: privmsgUnknownRecipient,

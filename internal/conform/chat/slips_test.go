@@ -17,6 +17,8 @@ class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
     def send(self, line):
         self.held, self.sent = self.held + line + "\n" * (slip != "unended " + line.split()[0]), self.sent + 1
+        if slip == "announce logins, pad errors" and line.split()[0].endswith("err"):
+            self.held += "\n"
         if line == "msgok 1" and vars(self).pop("is_unended", False):
             self.held = line
         with contextlib.suppress(OSError):
@@ -32,6 +34,7 @@ class Client(socketserver.StreamRequestHandler):
         clients.append(self)
         with contextlib.suppress(OSError):
             for line in self.rfile:
+                time.sleep(0.1 * (slip == "announce logins, pad errors" and not line.startswith(b"login")))
                 with lock:
                     self.send(self.answer(*line.decode().strip().split(" ", 1)))
         time.sleep({"share names": 0.3, "share names and stay": 60}.get(slip, 0))
@@ -47,6 +50,8 @@ class Client(socketserver.StreamRequestHandler):
                     clients.remove(owner)
                 return "loginerr username already in use"
             self.name = rest
+            for c in (c for c in clients if c != self and slip == "announce logins, pad errors"):
+                c.send(rest + " has logged in")
             return "loginok"
         if command == "msg":
             to = [c for c in clients if c != self]
@@ -124,6 +129,25 @@ func TestSlipInOneAnswer(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The notices of logins must not hide the empty line from the checks that cost least.
+func TestTwoSlipsCostTheSame(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{
+		Address: startScript(t, careless, "announce logins, pad errors"),
+		Only:    []string{"unknown-command", "name-taken", "name-format"},
+	}
+	var failed []string
+	lost := 0
+	for _, r := range run(t, chat.Checks(), opts).Results {
+		if r.Status == conform.Failed {
+			failed, lost = append(failed, r.Check.ID), lost+r.Check.Points
+		}
+	}
+	if len(failed) != 2 || lost != 4 {
+		t.Errorf("%v failed, for %d points; want login and a check of 1 point", failed, lost)
 	}
 }
 
