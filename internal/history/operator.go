@@ -170,9 +170,13 @@ func removeSome(tx *sql.Tx, most amount, condition, note string, arg any) (remov
 
 // awaitEmptyLog empties SQLite's log of changes as soon as nobody reads from it.
 func (f *file) awaitEmptyLog(ctx context.Context) error {
+	smallest := logSize(f.name)
 	for until := time.Now().Add(lockTime); ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		if empty, err := f.shrinkLog(); empty || err != nil && !isLocked(err) {
 			return err
+		}
+		if size := logSize(f.name); size < smallest { // a log of gigabytes needs hundreds of steps
+			smallest, until = size, time.Now().Add(lockTime)
 		}
 		if time.Now().After(until) {
 			return errors.New("the messages are erased, but their bytes are still on the disk. " +

@@ -125,6 +125,22 @@ func TestEraseWaitsForAReader(t *testing.T) {
 	})
 }
 
+// The log shrinks in steps, which take longer than a reader may.
+func TestEraseWaitsWhileTheLogShrinks(t *testing.T) {
+	file := stored(t, "one")
+	db, err := sql.Open("sqlite", file)
+	must(t, err)
+	defer db.Close()
+	_, err = db.Exec("UPDATE state SET erasures = 1")
+	must(t, err)
+	must(t, os.Truncate(file+"-wal", 3<<30)) // a hole, which needs no room
+	synctest.Test(t, func(t *testing.T) {
+		if n, err := history.Erase(t.Context(), file, "alice"); n != 1 || err != nil {
+			t.Errorf("erased %d: %v", n, err)
+		}
+	})
+}
+
 // A log of changes that a killed server or another program has left is no sign of a server.
 func TestEraseRewritesAFileWithoutAServer(t *testing.T) {
 	file := stored(t, strings.Repeat("long ", 3000))
