@@ -37,3 +37,25 @@ func TestNextLineWaitsUntilTheLastIsRead(t *testing.T) {
 	program := started(t, "python3", "-c", forgetful, "{host}", "{port}")
 	wantPassed(t, run(t, conform.Options{Programs: program, Only: []string{"client-login"}}))
 }
+
+// This client has forgotten sync, and takes one read for an answer. The checker may be faster than that read.
+func TestOneReadIsNoAsynchronousMode(t *testing.T) {
+	t.Parallel()
+	const readsOnce = `
+import socket, sys, time
+while True:
+    if input("> ") == "1":
+        server = socket.create_connection(tuple(sys.argv[1:]))
+    else:
+        server.sendall(f"login {input('Name: ')}\n".encode())
+        time.sleep(0.002)
+        print(server.recv(999).decode())
+`
+	for range 3 { // a busy machine may delay the read for longer than the checker waits
+		results := run(t, conform.Options{Programs: started(t, "python3", "-c", readsOnce, "{host}", "{port}"), Only: []string{"client-sync"}}).Results
+		if results[len(results)-1].Kind == conform.MissingLine {
+			return
+		}
+	}
+	t.Error("client-sync never missed sync")
+}
