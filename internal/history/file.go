@@ -99,7 +99,11 @@ func openFile(name string, isServer bool, present func() error) (*file, error) {
 	case err == nil && info.Size() == 0 && !isServer:
 		return nil, errForeign
 	}
-	// SQLite would open an empty log without the permission to write, and then correct its mode.
+	// SQLite would open an empty -shm or -wal file without the permission to write, and then correct its mode.
+	// We must not open a -shm file that is in use, see [lock].
+	if shared, err := os.Stat(name + "-shm"); err == nil && shared.Size() == 0 && shared.Mode()&0o200 == 0 {
+		return nil, adviseWriter(&fs.PathError{Op: "open", Path: name + "-shm", Err: fs.ErrPermission})
+	}
 	switch log, err := os.OpenFile(name+"-wal", os.O_RDWR, 0); {
 	case errors.Is(err, fs.ErrPermission):
 		return nil, adviseWriter(err)

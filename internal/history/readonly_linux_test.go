@@ -111,7 +111,7 @@ func TestWriteProtectedPartIsNamed(t *testing.T) {
 	for _, c := range []struct {
 		part string
 		size int
-	}{{"-wal", 0}, {"-wal", 32 << 10}, {"-shm", 32 << 10}} {
+	}{{"-wal", 0}, {"-wal", 32 << 10}, {"-shm", 0}, {"-shm", 32 << 10}} {
 		file := stored(t, "one")
 		must(t, os.WriteFile(file+c.part, make([]byte, c.size), 0o400))
 		h, err := history.Open(history.Options{File: file})
