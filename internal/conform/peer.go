@@ -30,6 +30,7 @@ type Peer struct {
 	trailer   []Want                 // lines to drop if they come next; see [Habit]
 	ignored   bool                   // further lines do not matter
 	late      bool                   // see [Peer.CameLate]
+	isAsked   bool                   // a line has come since the last write
 
 	answers func(line string) (answer string, ok bool) // see [Peer.Answer]
 
@@ -114,6 +115,12 @@ func (p *Peer) tryWrite(data string) error { return p.SendWithin(p.t.opts.Timeou
 // SendWithin sends bytes that the other side may take a long time to read. If the time runs out,
 // the error is [os.ErrDeadlineExceeded], and p cannot send any more.
 func (p *Peer) SendWithin(d time.Duration, data string) error {
+	// A client that is out of step reads right after its command. Chance must not decide whether
+	// that read gets the answer too.
+	if p.program != nil && p.isAsked && p.PeerHasUnread() {
+		p.t.Let(Gap)
+	}
+	p.isAsked = false
 	p.program.acted("it was sent " + Quote(data))
 	ctx, cancel := p.t.within(d)
 	defer cancel()
@@ -240,6 +247,7 @@ func (p *Peer) nextUntil(ctx context.Context, skips func(line string) bool) (str
 		case !counts:
 		case !skips(line):
 			p.charge(line)
+			p.isAsked = true
 			return line, nil
 		case len(p.overheard) < maxOverheard && len(line) <= maxOverheardLine && p.t.overheard < maxOverheardBytes:
 			p.t.overheard += len(line) + lineCost

@@ -113,9 +113,6 @@ func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string)
 	t.Choose("login", name)
 	line, _ := p.Line(t.Timeout())
 	if refuseMark(t, line); sends("login " + name).Is(line) {
-		if p.PeerHasUnread() { // chance must not decide whether one read gets the answer too
-			t.Let(conform.Gap)
-		}
 		// A program that takes messages for answers must not reach the refusal if it sends a few queries.
 		more := strings.Repeat("msg "+t.Name("bob")+" "+t.Text("anybody here")+"\n", len(queries))
 		if p.TrySend(more+"loginerr "+taken+"\n") && showsBoth(t, from, text, taken) {
