@@ -381,13 +381,14 @@ func (l *Life) Answers() *[]byte {
 	return &l.answers
 }
 
-// flush moves the gathered answers to the outbox. If the outbox is not empty they may
-// stay there for long, so they are copied into memory of just their size.
+// flush moves the gathered answers to the outbox. It copies them into memory of just their size
+// if they may stay there for long, or if others have made the buffer large. That would count
+// against this peer (P-74).
 func (l *Life) flush() {
 	switch {
 	case len(l.answers) == 0:
 		return
-	case !l.out.empty() && cap(l.answers) > 2*len(l.answers):
+	case cap(l.answers) > 2*len(l.answers) && (!l.out.empty() || cap(l.answers) > newSpare):
 		l.out.push(owned(bytes.Clone(l.answers)), l.limits)
 		l.limits.giveBack(l.answers)
 	default:

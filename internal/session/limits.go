@@ -34,9 +34,10 @@ type scratch struct {
 	messages int
 }
 
-// maxSpare is the number of stored buffers, spareSize their maximum size.
+// maxSpare is the number of stored buffers, newSpare their first size, and spareSize their maximum size.
 const (
 	maxSpare  = 64
+	newSpare  = 512
 	spareSize = 4 * maxAnswers
 )
 
@@ -46,7 +47,7 @@ func (s *scratch) borrow() []byte {
 		s.spare = s.spare[:last]
 		return b
 	}
-	return make([]byte, 0, 512)
+	return make([]byte, 0, newSpare)
 }
 
 func (s *scratch) giveBack(b []byte) {

@@ -103,13 +103,15 @@ func (l *Life) alone() (inbox, waiting int) {
 	return l.aside, waiting
 }
 
-// fewBytes is more than a client's first commands. While only these wait, the session still reads. So
-// the connection holds nothing for it, and a crowd that arrives must not be disconnected for that.
+// fewBytes is more than a client's first commands, which take one turn. A crowd that arrives must not
+// be disconnected for them.
 const fewBytes = 1 << 10
 
-// linesWait reports whether input and output may pile up in the connection.
+// linesWait reports whether input and output may pile up in the connection. Behind a request, the
+// session still reads up to maxAhead.
 func (l *Life) linesWait() bool {
-	return l.state == Full || l.state <= Asking && len(l.lines.Rest()) > fewBytes
+	rest := len(l.lines.Rest())
+	return l.state == Full || l.state == Open && rest > fewBytes || l.state == Asking && rest >= maxAhead
 }
 
 // maxSending is the most memory for copies of the output in one write. All connections that make

@@ -339,11 +339,13 @@ func TestTransportCounts(t *testing.T) {
 		t.Errorf("nothing waits, and %d bytes are held", m.Held())
 	}
 	r.later(session.Page)
-	if p.send("history\nhelp\n"); m.Held() >= r.opts.Transport {
-		t.Errorf("one line waits behind a query, and %d bytes are held", m.Held())
+	for p.send("history\n"); p.Reads(); p.send(strings.Repeat("help\n", 300)) {
+		if m.Held() >= r.opts.Transport {
+			t.Fatalf("the session still reads behind a query, and %d bytes are held", m.Held())
+		}
 	}
-	if p.send(strings.Repeat("help\n", 300)); m.Held() < r.opts.Transport {
-		t.Errorf("many lines wait behind a query, and only %d bytes are held", m.Held())
+	if m.Held() < r.opts.Transport {
+		t.Errorf("the session reads no more, and only %d bytes are held", m.Held())
 	}
 }
 

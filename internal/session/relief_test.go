@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"parley/proto"
 )
 
 // The whole chat waits for a relief. So the next one comes only when messages have filled the eighth
@@ -104,4 +106,24 @@ func TestLongMessageDisplacesOnlyItsSize(t *testing.T) {
 		t.Errorf("%d lines", got)
 	}
 	r.endAll()
+}
+
+// A write over TLS or WebSocket ends after the round, so a relief may come before it. The answer
+// must not count with a buffer that another peer has made large.
+//
+// Rules: P-74
+func TestShortAnswerDisplacesNoLongLine(t *testing.T) {
+	const limit, line = 1 << 20, 12_000
+	r := newRoom(t)
+	m := r.limitMemory(limit)
+	fast, busy := r.join(), r.join()
+	busy.send(strings.Repeat("help\n", 15_000/len(proto.HelpAnswer)))
+	busy.heard()
+	fast.send("sync\n")
+	for m.Held() <= limit {
+		r.join().send(strings.Repeat("x", line))
+	}
+	if r.relieve(); fast.heard() != "modeok\n" {
+		t.Errorf("it ended for %v", fast.Reason())
+	}
 }
