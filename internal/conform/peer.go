@@ -187,6 +187,7 @@ func (p *Peer) serves(line string) bool {
 		return false
 	}
 	answer, ok := p.answers(line)
+	p.isAsked = p.isAsked || ok // the caller may only have peeked at the line
 	return ok && p.tryWrite(answer+"\n") == nil
 }
 

@@ -59,3 +59,37 @@ while True:
 	}
 	t.Error("client-sync never missed sync")
 }
+
+// The same holds for the answers to queries, which the checker sends while it waits for something else.
+func TestAnswerToAQueryDoesNotJoinAnOldLine(t *testing.T) {
+	t.Parallel()
+	const behind = `
+import select, socket, sys, time
+input("> ")
+server = socket.create_connection(tuple(sys.argv[1:]))
+select.select([server], [], [])
+server.sendall(b"help\n")
+time.sleep(0.002)
+print(server.recv(999))
+input("> ")
+`
+	check := &conform.Check{ID: "behind", Target: conform.Client, TestClient: func(t *conform.ClientT) {
+		t.StartProgram()
+		t.Choose("connect")
+		p := t.Accept("server")
+		p.Answer(func(string) (string, bool) { return "new", true })
+		p.Send("old")
+		t.Shows(0, `b'old\n'`)
+	}}
+	for range 3 { // as above
+		opts := conform.Options{Programs: started(t, "python3", "-c", behind, "{host}", "{port}")}
+		report, err := conform.Run(t.Context(), conform.Client, []*conform.Check{check}, opts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if report.Results[0].Status == conform.Passed {
+			return
+		}
+	}
+	t.Error("each read got both lines")
+}
