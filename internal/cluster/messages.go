@@ -242,6 +242,9 @@ func (l *link) measure() error {
 			r.history.Skip(idOf(has.FirstID, at+1)) // the blocks after that may all be empty
 		case r.base != has.FirstID:
 			r.opts.Log.Warn("the stream has been replaced")
+			if r.history.Rewind(has.FirstID) {
+				r.opts.Log.Error("the new stream repeats IDs or has lower ones: synchronise the clocks of the nodes", "first_id", has.FirstID)
+			}
 			at = 0
 		}
 		if at+1 < has.First { // the log has dropped what our members have missed

@@ -237,8 +237,11 @@ func (l *link) apply(e Entry) (backlog int) {
 	if had != nil && had.identity == l.room.self {
 		l.lost(had)
 	}
-	if e.Key == l.room.self.lease() && !e.Deleted {
+	switch isOurs := e.Key == l.room.self.lease(); {
+	case isOurs && !e.Deleted:
 		l.noteLease(e.Time)
+	case isOurs && e.Expired: // the clock of NATS may have stepped forward; the next renewal could miss leaseGrace
+		l.running.Go(func() { _ = l.lease() }) // fails when the link ends
 	}
 	if id, ok := leaseOf(e.Key); ok && e.Deleted {
 		bury := func() {

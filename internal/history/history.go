@@ -87,6 +87,19 @@ func (h *History) Start(first int64) {
 	h.memory.lost = max(h.memory.lost, first-1)
 }
 
+// Rewind empties the memory if it has IDs from first on, which a new archive gives again. It
+// reports whether it had to.
+func (h *History) Rewind(first int64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if first > h.given {
+		return false
+	}
+	h.given = first - 1
+	h.memory = memory{maxLines: h.memory.maxLines, maxBytes: h.memory.maxBytes, lost: h.given}
+	return true
+}
+
 // Skip notes that the messages before the ID next are only in the archive.
 func (h *History) Skip(next int64) {
 	h.mu.Lock()
