@@ -221,3 +221,50 @@ func TestStyles(t *testing.T) {
 		})
 	}
 }
+
+// A query that comes just before a choice is not the result of that choice.
+func TestQueryBeforeAChoiceIsAnswered(t *testing.T) {
+	t.Parallel()
+	const refreshing = `
+import socket, sys, time
+while True:
+    print("> ", end="", flush=True)
+    if "conn" in globals():
+        time.sleep(0.005)
+        conn.sendall(b"users\n")
+    if input() == "1":
+        conn = socket.create_connection(tuple(sys.argv[1:]))
+    else:
+        conn.sendall(b"inbox\n")
+`
+	check := &conform.Check{ID: "chosen", Target: conform.Client, TestClient: func(t *conform.ClientT) {
+		t.StartProgram()
+		t.Choose("connect")
+		p := t.Accept("server")
+		p.Answer(func(line string) (string, bool) { return "users", line == "users" })
+		p.Ignore()
+		t.Choose("inbox")
+		if line, _ := p.Line(t.Timeout()); line != "inbox" {
+			t.Fail(conform.WrongLine, "inbox", "got %q", line)
+		}
+	}}
+	passesOnce(t, refreshing, check)
+}
+
+// passesOnce wants a client to pass a check in one of five runs. A busy machine may prolong its
+// pause beyond that of the checker.
+func passesOnce(t *testing.T, script string, check *conform.Check) {
+	t.Helper()
+	var last conform.Result
+	for range 5 {
+		opts := conform.Options{Programs: started(t, "python3", "-c", script, "{host}", "{port}")}
+		report, err := conform.Run(t.Context(), conform.Client, []*conform.Check{check}, opts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if last = report.Results[0]; last.Status == conform.Passed {
+			return
+		}
+	}
+	t.Error(describe(last))
+}

@@ -81,15 +81,5 @@ input("> ")
 		p.Send("old")
 		t.Shows(0, `b'old\n'`)
 	}}
-	for range 3 { // as above
-		opts := conform.Options{Programs: started(t, "python3", "-c", behind, "{host}", "{port}")}
-		report, err := conform.Run(t.Context(), conform.Client, []*conform.Check{check}, opts)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if report.Results[0].Status == conform.Passed {
-			return
-		}
-	}
-	t.Error("each read got both lines")
+	passesOnce(t, behind, check)
 }
