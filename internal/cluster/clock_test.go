@@ -21,6 +21,35 @@ func TestExpiredLeaseIsRenewedAtOnce(t *testing.T) {
 	eventually(t, "the lease is renewed", func() bool { return one.LeaseLeft(one.Self().Node) == " 1h0m0s" })
 }
 
+// NATS has run once with an empty folder, and now has its data again. Members have heard these messages.
+//
+// Rules: P-81, X-6
+func TestOldStreamComesBack(t *testing.T) {
+	dir := t.TempDir()
+	nats := startNATS(t, dir, 0)
+	port := portOf(nats)
+	r := open(t, nats, cluster.Options{})
+	defer r.Close() // before the last NATS stops
+	a := join(t, r)
+	r.Inject([]byte("msg bob old\n")) // as from another node
+	a.hears("msg bob old")
+	old := r.History().Newest()
+	restart := func(dir string, isBack func(newest int64) bool) {
+		nats.Shutdown()
+		nats.WaitForShutdown()
+		nats = startNATS(t, dir, port)
+		eventually(t, "the node has the other stream", func() bool { settle(r); return isBack(r.History().Newest()) })
+	}
+	restart(t.TempDir(), func(newest int64) bool { return newest > old })
+	replaced := r.History().Newest()
+	restart(dir, func(newest int64) bool { return newest < replaced })
+	eventually(t, "the history has the old message", func() bool {
+		return strings.Contains(history(t, r, proto.Page{N: 10}), "old")
+	})
+	r.Inject([]byte("msg bob new\n"))
+	a.hears("msg bob new")
+}
+
 // The clock that has created the lost stream was ahead, so the new one has lower IDs.
 //
 // Rules

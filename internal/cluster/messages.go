@@ -242,10 +242,7 @@ func (l *link) measure() error {
 			r.history.Skip(idOf(has.FirstID, at+1)) // the blocks after that may all be empty
 		case r.base != has.FirstID:
 			r.opts.Log.Warn("the stream has been replaced")
-			if r.history.Rewind(has.FirstID) {
-				r.opts.Log.Error("the new stream repeats IDs or has lower ones: synchronise the clocks of the nodes", "first_id", has.FirstID)
-			}
-			at = 0
+			at = l.beginAgain(has)
 		}
 		if at+1 < has.First { // the log has dropped what our members have missed
 			at = has.First - 1
@@ -262,6 +259,18 @@ func (l *link) measure() error {
 		return err
 	}
 	return l.passDeleted(has.Last)
+}
+
+// beginAgain returns the sequence after which our members continue in a stream that has replaced ours.
+// One with lower IDs may be an earlier stream, whose messages they have heard long ago.
+func (l *link) beginAgain(has Extent) uint64 {
+	r := l.room
+	if !r.history.Rewind(has.FirstID) {
+		return 0
+	}
+	r.opts.Log.Error("the stream's IDs have fallen: NATS has older data again, or the clock of a node is or was wrong", "first_id", has.FirstID)
+	r.history.Skip(idOf(has.FirstID, has.Last+1))
+	return has.Last
 }
 
 // passDeleted writes an empty block if an operator has deleted the last one before we got it. Private
