@@ -59,10 +59,8 @@ func (f *checkFlags) check(ctx context.Context, w world, kind conform.Target, pr
 // grade of another program.
 func (f *checkFlags) refuse(w world, kind conform.Target) func(*cobra.Command, error) error {
 	return func(cmd *cobra.Command, wrong error) error {
-		err := flagError(cmd, wrong)
-		f.forms.salvage(w.args)
-		_ = f.forms.write(f.noVerdict(kind, err.Error()), w.out) // the wrong flag is the first thing to correct
-		return err
+		f.opts.Timeout = conform.DefaultTimeout // a wrong value leaves 0, whose error would hide this one
+		return f.check(cmd.Context(), w, kind, func() error { return flagError(cmd, wrong) })
 	}
 }
 
