@@ -45,6 +45,7 @@ func (t *ClientT) ChooseWhile(meanwhile func(), action string, args ...string) {
 		return
 	}
 	t.awaitMenu()
+	t.serve() // or a check would take a waiting query for the result of this choice
 	if t.rig.Last == "" {
 		t.firstMenu = t.Screen()
 	}
@@ -122,18 +123,18 @@ func (t *ClientT) awaitStart() {
 }
 
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or
-// stays false for long. It answers queries, or a check would take one for the result of the next choice.
+// stays false for long.
 func (t *ClientT) awaitPrompt(quiet time.Duration, prompts func() bool) {
 	ready := func() bool {
 		shown := prompts()
 		_, asked := t.question() // it may have come just now
 		return shown && !asked
 	}
-	t.awaitQuiet(quiet, t.Await)
+	t.awaitQuiet(quiet)
 	// It looks again after each pause, because half of any line looks like a prompt.
 	for end := t.Clock() + hesitation; !ready() && t.Clock() < end && !t.rig.HasEnded(); {
 		t.Await(end-t.Clock(), prompts)
-		t.awaitQuiet(quiet, t.Await)
+		t.awaitQuiet(quiet)
 	}
 }
 
@@ -145,7 +146,7 @@ func isUnfinished(text string) bool { return text != "" && !strings.HasSuffix(te
 func (t *ClientT) awaitQuestion() {
 	t.await(reaction, t.hasReacted)
 	t.awaitRead()
-	t.awaitQuiet(pause, t.await)
+	t.awaitQuiet(pause)
 }
 
 // field is the question for an argument, after a line of an action's keys.

@@ -157,15 +157,14 @@ func (t *ClientT) serve() {
 	}
 }
 
-// awaitQuiet waits until the program has shown nothing for d. await decides whether its queries get
-// their answers meanwhile.
-func (t *ClientT) awaitQuiet(d time.Duration, await func(time.Duration, func() bool) bool) {
+// awaitQuiet waits until the program has shown nothing for d.
+func (t *ClientT) awaitQuiet(d time.Duration) {
 	ctx, cancel := t.within(maxTimeouts*t.opts.Timeout + d)
 	defer cancel()
 	for before, typedAt := -1, 0; before != len(t.Screen()) || typedAt != t.typedAt; { // a reply takes time
 		t.failIfEndless(ctx.Err() != nil)
 		before, typedAt = len(t.Screen()), t.typedAt
-		await(d, func() bool { return before != len(t.Screen()) })
+		t.await(d, func() bool { return before != len(t.Screen()) })
 	}
 }
 
@@ -204,7 +203,7 @@ func (t *ClientT) Returns(from int, prompt string) {
 		return
 	}
 	if t.isStarting() && t.Await(StartTime, func() bool { return !t.isStarting() }) {
-		t.awaitQuiet(Silence, t.await)
+		t.awaitQuiet(Silence)
 	}
 	t.failIfStuck("to show its menu again")
 }
@@ -246,7 +245,7 @@ func (t *ClientT) Finds(from int, text string) (shown string, ok bool) {
 		return "", true
 	}
 	ok = t.find(from, []string{text}) == ""
-	t.awaitQuiet(Silence, t.await)
+	t.awaitQuiet(Silence)
 	shown = t.Screen()[from:]
 	if !ok {
 		t.failIfStuck("to show " + Quote(text))

@@ -268,3 +268,25 @@ func passesOnce(t *testing.T, script string, check *conform.Check) {
 	}
 	t.Error(describe(last))
 }
+
+// Each answer makes this client draw its prompt again. It is quiet only while it waits for one.
+func TestPollingIsNoEndlessOutput(t *testing.T) {
+	t.Parallel()
+	const polling = `
+import socket, sys, threading, time
+def poll(conn):
+    while not conn.sendall(b"users\n") and conn.recv(99):
+        print("\r[online] > ", end="", flush=True)
+        time.sleep(0.1)
+while input("> "):
+    threading.Thread(target=poll, args=[socket.create_connection(tuple(sys.argv[1:]))]).start()
+`
+	passesOnce(t, polling, &conform.Check{ID: "settles", Target: conform.Client, TestClient: func(t *conform.ClientT) {
+		t.StartProgram()
+		t.Choose("connect")
+		p := t.Accept("server")
+		p.Answer(func(string) (string, bool) { return "users", true })
+		p.Ignore()
+		t.Settled(0)
+	}})
+}
