@@ -242,7 +242,7 @@ func (l *link) measure() error {
 			r.history.Skip(idOf(has.FirstID, at+1)) // the blocks after that may all be empty
 		case r.base != has.FirstID:
 			r.opts.Log.Warn("the stream has been replaced")
-			at = l.beginAgain(has)
+			at = r.changeStream(has)
 		}
 		if at+1 < has.First { // the log has dropped what our members have missed
 			at = has.First - 1
@@ -261,16 +261,23 @@ func (l *link) measure() error {
 	return l.passDeleted(has.Last)
 }
 
-// beginAgain returns the sequence after which our members continue in a stream that has replaced ours.
-// One with lower IDs may be an earlier stream, whose messages they have heard long ago.
-func (l *link) beginAgain(has Extent) uint64 {
-	r := l.room
-	if !r.history.Rewind(has.FirstID) {
-		return 0
+// changeStream returns the sequence after which our members continue in a stream that has replaced
+// ours. It need not be a new one: NATS may have run with another folder for a while.
+func (r *Room) changeStream(has Extent) uint64 {
+	r.former[r.base] = r.delivered.now()
+	at, isKnown := r.former[has.FirstID]
+	if !isKnown && has.FirstID < r.base { // its messages are older than this node
+		at = has.Last
 	}
-	r.opts.Log.Error("the stream's IDs have fallen: NATS has older data again, or the clock of a node is or was wrong", "first_id", has.FirstID)
-	r.history.Skip(idOf(has.FirstID, has.Last+1))
-	return has.Last
+	hasFallen := has.FirstID <= r.history.Newest()
+	if hasFallen {
+		r.opts.Log.Error("the stream's IDs have fallen: NATS has older data again, or the clock of a node is or was wrong", "first_id", has.FirstID)
+	}
+	if hasFallen || isKnown {
+		r.history.Reset(has.FirstID)
+		r.history.Skip(idOf(has.FirstID, at+1))
+	}
+	return at
 }
 
 // passDeleted writes an empty block if an operator has deleted the last one before we got it. Private

@@ -76,3 +76,13 @@ func (c *slowClaims) Append(ctx context.Context, to cluster.Log, e cluster.Entry
 	}
 	return c.NATS.Append(ctx, to, e)
 }
+
+// If the clock of NATS steps forward, all leases expire at once. The other nodes do not wait until
+// the next renewal is due.
+//
+// Rules: P-21
+func TestExpiredLeaseIsRenewedAtOnce(t *testing.T) {
+	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{Lease: time.Hour})
+	one.Write(cluster.Entry{Key: one.Self().Lease(), TTL: time.Second})
+	eventually(t, "the lease is renewed", func() bool { return one.LeaseLeft(one.Self().Node) == " 1h0m0s" })
+}

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,38 +12,57 @@ import (
 	"parley/proto"
 )
 
-// If the clock of NATS steps forward, all leases expire at once. The other nodes do not wait until
-// the next renewal is due.
+// NATS has run once with an empty folder, and now has its data again. Members hear each message once,
+// also if another node has used the stream meanwhile.
 //
-// Rules: P-21
-func TestExpiredLeaseIsRenewedAtOnce(t *testing.T) {
-	one := open(t, startNATS(t, t.TempDir(), 0), cluster.Options{Lease: time.Hour})
-	one.Write(cluster.Entry{Key: one.Self().Lease(), TTL: time.Second})
-	eventually(t, "the lease is renewed", func() bool { return one.LeaseLeft(one.Self().Node) == " 1h0m0s" })
-}
-
-// NATS has run once with an empty folder, and now has its data again. Members have heard these messages.
-//
-// Rules: P-81, X-6
+// Rules: P-82, X-6
 func TestOldStreamComesBack(t *testing.T) {
-	dir := t.TempDir()
-	nats := startNATS(t, dir, 0)
+	first, second := t.TempDir(), t.TempDir()
+	nats := startNATS(t, first, 0)
 	port := portOf(nats)
 	r := open(t, nats, cluster.Options{})
 	defer r.Close() // before the last NATS stops
 	a := join(t, r)
-	r.Inject([]byte("msg bob old\n")) // as from another node
+	r.Inject([]byte("msg bob old\n"))
 	a.hears("msg bob old")
-	old := r.History().Newest()
-	restart := func(dir string, isBack func(newest int64) bool) {
+	for i, dir := range []string{second, first, second, first} {
+		line := fmt.Sprint("msg bob ", i)
 		nats.Shutdown()
 		nats.WaitForShutdown()
+		sayIn(t, dir, line)
 		nats = startNATS(t, dir, port)
-		eventually(t, "the node has the other stream", func() bool { settle(r); return isBack(r.History().Newest()) })
+		a.hears(line)
 	}
-	restart(t.TempDir(), func(newest int64) bool { return newest > old })
-	replaced := r.History().Newest()
-	restart(dir, func(newest int64) bool { return newest < replaced })
+	eventually(t, "the history is that of the first folder", func() bool {
+		return strings.HasPrefix(history(t, r, proto.Page{N: 10}), "history 3\n")
+	})
+}
+
+// sayIn adds a line to the stream in a folder of NATS.
+func sayIn(t *testing.T, dir, line string) {
+	t.Helper()
+	nats := startNATS(t, dir, 0)
+	other := open(t, nats, cluster.Options{Node: "other"})
+	other.Inject([]byte(line + "\n"))
+	other.Close()
+	nats.Shutdown()
+	nats.WaitForShutdown()
+}
+
+// A node that has started while NATS had an empty folder does not know the old stream.
+//
+// Rules: P-82
+func TestUnknownOldStreamIsNotDelivered(t *testing.T) {
+	dir := t.TempDir()
+	sayIn(t, dir, "msg bob old")
+	nats := startNATS(t, t.TempDir(), 0)
+	port := portOf(nats)
+	r := open(t, nats, cluster.Options{})
+	defer r.Close() // as above
+	a := join(t, r)
+	nats.Shutdown()
+	nats.WaitForShutdown()
+	startNATS(t, dir, port)
 	eventually(t, "the history has the old message", func() bool {
 		return strings.Contains(history(t, r, proto.Page{N: 10}), "old")
 	})

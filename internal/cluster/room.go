@@ -46,6 +46,7 @@ type Room struct {
 	given   int                // the number in the newest given name
 
 	base    int64                    // the ID of the first line in that log
+	former  map[int64]uint64         // where our members were in the logs that it has replaced, by their base
 	first   int64                    // that log has dropped all smaller IDs, and perhaps more
 	lag     uint64                   // entries that have not been delivered
 	pending map[string]*pendingBlock // our own blocks on their way through the log, by ID
@@ -71,6 +72,7 @@ func Open(ctx context.Context, opts Options) (*Room, error) {
 		hub:     hub.New(),
 		members: make(map[*hub.Member]*member),
 		conns:   make(map[uint64]*member),
+		former:  make(map[int64]uint64),
 		pending: make(map[string]*pendingBlock),
 		queued:  make(map[*hub.Member]*pendingBlock),
 

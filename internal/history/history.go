@@ -87,17 +87,13 @@ func (h *History) Start(first int64) {
 	h.memory.lost = max(h.memory.lost, first-1)
 }
 
-// Rewind empties the memory if it has IDs from first on, which a new archive gives again. It
-// reports whether it had to.
-func (h *History) Rewind(first int64) bool {
+// Reset empties the memory for another archive, which begins with the ID first. Unlike
+// [History.Start], it allows IDs that are lower than those so far.
+func (h *History) Reset(first int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if first > h.given {
-		return false
-	}
 	h.given = first - 1
 	h.memory = memory{maxLines: h.memory.maxLines, maxBytes: h.memory.maxBytes, lost: h.given}
-	return true
 }
 
 // Skip notes that the messages before the ID next are only in the archive.
