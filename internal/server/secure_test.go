@@ -158,6 +158,7 @@ func TestHTTPWhereTLSIs(t *testing.T) {
 	opts.Web = "127.0.0.1:0"
 	opts.TLSCert, opts.TLSKey = writeCertificate(t, t.TempDir(), 1)
 	opts.Log = slog.New(slog.NewTextHandler(log, nil))
+	opts.TLSListen = "127.0.0.1:0"
 	_, addrs := start(t, opts)
 	c, err := net.Dial("tcp", addrs["web"])
 	if err != nil {
@@ -338,7 +339,7 @@ func TestLongHandshake(t *testing.T) {
 // Rules: P-91
 func TestRefusedMessageOverTLS(t *testing.T) {
 	opts := options()
-	opts.Web, opts.TLSSelf = "127.0.0.1:0", true
+	opts.Web, opts.TLSListen, opts.TLSSelf = "127.0.0.1:0", "127.0.0.1:0", true
 	_, addrs := start(t, opts)
 	secure, err := tls.Dial("tcp", addrs["web"], &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
