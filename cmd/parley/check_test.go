@@ -130,6 +130,30 @@ func TestOneFileOfTwo(t *testing.T) {
 	}
 }
 
+// Writing to a closed pipe ends the program, so the files must lose their old grades before that.
+func TestFilesBeforeStandardOutput(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "old.json")
+	writeOldReport(t, "--gradescope", file)
+	out := &spy{file: file}
+	run(t.Context(), []string{"check", "server", "--json", "-", "--gradescope", file, "--bogus"}, world{out: out, err: io.Discard})
+	if !bytes.Contains(out.saw, []byte("No verdict")) || bytes.Contains(out.saw, []byte("old ")) {
+		t.Errorf("at the first output, the file had %.300q", out.saw)
+	}
+}
+
+// spy is a writer that reads a file at its first write.
+type spy struct {
+	file string
+	saw  []byte
+}
+
+func (s *spy) Write(p []byte) (n int, err error) {
+	if s.saw == nil {
+		s.saw, err = os.ReadFile(s.file)
+	}
+	return len(p), err
+}
+
 // If a server cannot start on a port that closed connections block, the error names that cause.
 func TestBlockedPortIsNamed(t *testing.T) {
 	if runtime.GOOS != "linux" {
