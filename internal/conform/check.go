@@ -70,7 +70,7 @@ type Check struct {
 	// can, and alone: its [Habit] lets the other checks recognise each other's messages.
 	Vital bool
 
-	// Wave is 1 to 4 for a check that is the first to expect some kind of line. The waves run after the
+	// Wave is 1 to 5 for a check that is the first to expect some kind of line. The waves run after the
 	// vital check and before the rest, whose messages would supply a missing flush or newline.
 	// A check that publishes must be alone in its wave. So must the first login, which a server may announce.
 	// For clients, it marks a check whose findings all others use.

@@ -34,7 +34,7 @@ func (r *run) together(checks []*Check) {
 	r.checkAlive(nil)
 }
 
-const lastWave = 4
+const lastWave = 5
 
 // wavesOf returns the groups of checks that run before the rest; see [Check.Wave].
 func wavesOf(checks []*Check) [][]*Check {

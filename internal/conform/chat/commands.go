@@ -46,7 +46,7 @@ var commands = []*conform.Check{
 		TestServer: noArgumentTaken,
 	},
 	{
-		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 4, // after unknown-command, because the answer may be that error
+		ID: "joke", Rule: proto.P57, Step: conform.ExtraStep, Wave: 5, // after unknown-command, because the answer may be that error
 		Title:      "`joke` is answered with `joke` and a joke in one line",
 		Hint:       "Join the lines of a joke. A client would take the text after the first LF for another line.",
 		TestServer: joke,

@@ -90,6 +90,10 @@ func listed(t *conform.ServerT, list []string, names ...string) {
 	}
 }
 
+// unendedList is the lesson of users. Other checks cannot overlook that mistake: a message that follows
+// would continue the last name.
+const unendedList = "no newline after the list"
+
 func users(t *conform.ServerT) {
 	peers := members(t, "alice", "bob")
 	want := nameList.Because(func(got string) string {
@@ -98,6 +102,12 @@ func users(t *conform.ServerT) {
 		}
 		t.Overlook(conform.Habit{Says: "the extra spaces in the answer to `users`", Read: tidyList})
 		return "it sends a space too many, for example after the last name"
+	}).IfMissing(func(part string) string {
+		if !nameList.Is(tidyList(part)) {
+			return ""
+		}
+		t.Learn(unendedList)
+		return oneUnended
 	})
 	for _, p := range peers {
 		p.Send("users")
@@ -110,6 +120,13 @@ func users(t *conform.ServerT) {
 		listed(t, list, peers[0].Name, peers[1].Name)
 		noTrailer(t, p, "users", line)
 	}
+}
+
+func cutUsers(t *conform.ServerT) {
+	if t.Learned("users") == unendedList { // else it passes whenever other checks publish enough
+		t.Unmet("it requires a newline after the list: see users")
+	}
+	splitCommand(t, "users", t.Connect)
 }
 
 // tidyList separates the names in an answer to `users` by single spaces. It changes no other line.

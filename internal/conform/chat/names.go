@@ -64,7 +64,7 @@ var names = []*conform.Check{
 		TestServer: nameLength,
 	},
 	{
-		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 4, Wave: 4, // an empty line after each refusal fails a check that costs less
+		ID: "name-taken", Rule: proto.P24, Step: loginFrom, Points: 4, Wave: 5, // an empty line after each refusal fails a check that costs less
 		Title:      "A name that another client has is refused with `" + inUse + "`",
 		Hint:       "Before you assign a name, compare it with the names of all clients.",
 		Needs:      []string{"login"},

@@ -14,7 +14,7 @@ const unauthorized = "msgerr unauthorized"
 // private has the checks of private messages.
 var private = []*conform.Check{
 	{
-		ID: "privmsg-delivered", Rule: proto.P51, Step: privateFrom, Points: 2, Wave: 3,
+		ID: "privmsg-delivered", Rule: proto.P51, Step: privateFrom, Points: 2, Wave: 4, // it publishes if it looks for a cause
 		Title:      "A private message reaches its recipient as `privmsg SENDER TEXT`, and its sender gets `msgok 1`",
 		Hint:       "Send the sender's name, not the recipient's, in the line to the recipient.",
 		TestServer: privmsgDelivered,
@@ -39,7 +39,7 @@ var private = []*conform.Check{
 		TestServer: privmsgNeedsLogin,
 	},
 	{
-		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 4, // an empty line after each refusal fails privmsg-needs-login
+		ID: "privmsg-unknown-recipient", Rule: proto.P52, Step: privateFrom, Points: 1, Wave: 5, // an empty line after each refusal fails privmsg-needs-login
 		Title:      "A private message to an unknown name is refused with `msgerr incorrect recipient`",
 		Hint:       "If no client in the collection has the name, send this error.",
 		TestServer: privmsgUnknownRecipient,

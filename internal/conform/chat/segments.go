@@ -44,7 +44,7 @@ var segments = []*conform.Check{
 	{
 		ID: "cut-users", Rule: proto.P6, Also: []proto.Rule{proto.P55}, Step: listFrom, Points: 1,
 		Title: "`users` that is split at any place gets one answer", Hint: oneRead,
-		TestServer: func(t *conform.ServerT) { splitCommand(t, "users", t.Connect) },
+		TestServer: cutUsers,
 	},
 	{
 		ID: "cut-privmsg", Rule: proto.P6, Also: []proto.Rule{proto.P51}, Step: privateFrom, Points: 1,

@@ -21,6 +21,8 @@ class Client(socketserver.StreamRequestHandler):
             self.held += "\n"
         if line == "msgok 1" and vars(self).pop("is_unended", False):
             self.held = line
+        if slip == "unended cmderr, bare private msgok" and line.startswith("cmderr"):
+            self.held = line
         with contextlib.suppress(OSError):
             if slip == "small queue" and self.sent > 256:
                 self.request.shutdown(2)
@@ -76,6 +78,9 @@ class Client(socketserver.StreamRequestHandler):
                 self.send("msgok 1")
         if slip == "keep the lock" and not to:
             lock.acquire()
+        if slip == "unended cmderr, bare private msgok" and command == "privmsg":
+            time.sleep(0.1)
+            return "msgok"
         return f"msgok {len(to)}" if to else "msgerr incorrect recipient"
 server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Client)
 print("%s:%d" % server.server_address, flush=True)
@@ -148,6 +153,27 @@ func TestTwoSlipsCostTheSame(t *testing.T) {
 	}
 	if len(failed) != 2 || lost != 4 {
 		t.Errorf("%v failed, for %d points; want login and a check of 1 point", failed, lost)
+	}
+}
+
+// A message of another check can supply a missing newline. That must not decide a result.
+func TestMissingNewlineNextToMessages(t *testing.T) {
+	t.Parallel()
+	for slip, want := range map[string]struct {
+		only   []string // the first one has this status
+		status conform.Status
+	}{
+		"unended cmderr, bare private msgok": {[]string{"cut-unknown", "unknown-command", "privmsg-delivered"}, conform.Passed},
+		"unended users":                      {[]string{"cut-users", "users", "cut-msg"}, conform.Skipped},
+	} {
+		t.Run(slip, func(t *testing.T) {
+			t.Parallel()
+			for _, r := range run(t, chat.Checks(), conform.Options{Address: startScript(t, careless, slip), Only: want.only}).Results {
+				if r.Check.ID == want.only[0] && r.Status != want.status {
+					t.Errorf("%s %s: %s", r.Check.ID, r.Status, r.Message)
+				}
+			}
+		})
 	}
 }
 
