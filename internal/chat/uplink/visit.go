@@ -217,9 +217,6 @@ func (v *visit) serve(ctx context.Context, r *Request) error {
 		v.emit(a)
 		return err
 	}
-	for _, m := range v.conn.Take() {
-		v.deliver(m)
-	}
 	if r.isMessage() {
 		v.sendAt = time.Now().Add(v.pace)
 	}
@@ -303,14 +300,18 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 // relay delivers messages until stop returns, because on a slow link an answer can take minutes.
 // Meanwhile it owns last, own and dropped. During the greeting, the messages belong to the catch-up.
 func (v *visit) relay(ctx context.Context) (stop func()) {
+	if v.status.State != Online {
+		return func() {}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var relayed sync.WaitGroup
-	if v.status.State == Online {
-		relayed.Go(func() { v.listen(ctx) })
-	}
+	relayed.Go(func() { v.listen(ctx) })
 	return func() {
 		cancel()
 		relayed.Wait()
+		for _, m := range v.conn.Take() { // they are older than what the answer adds to last
+			v.deliver(m)
+		}
 	}
 }
 
@@ -326,7 +327,7 @@ func (v *visit) deliver(m client.Message) {
 		v.dropped = dropped
 		v.emit(Gap{})
 	}
-	v.pass(m)
+	v.last = cmp.Or(m.Stamp.ID, v.last) // not the maximum, because IDs can fall
 	if m.Private || !slices.Contains(v.own, ownOf(m.Text, m.Stamp)) {
 		v.emit(m)
 	}

@@ -2,6 +2,7 @@ package uplink_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -101,4 +102,52 @@ func TestLoginBehindAFailedMessageIsTried(t *testing.T) {
 			t.Errorf("got %v and %v", a.Err, login.Err)
 		}
 	})
+}
+
+// After a restore of an old backup, the next catch-up must not begin at an ID from before.
+//
+// Rules
+func TestPlaceFollowsFallingIDs(t *testing.T) {
+	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z msg bob "
+	const since, login = "> stamp|modeok|> history since ", "|history 0|> login ann|loginok|> users|users ann"
+	const first = help + "> history 1|history 1|@900" + at + "old|" + since + "900" + login
+	const last = help + since + "5" + login + "|@6" + at + "b"
+	const unknown = help + since + "900|history 0 gap|> history 1|history 1|@5" + at + "a|> history since 5 1|history 0"
+	for name, scripts := range map[string][]string{
+		"in a connection": {first + "|@5" + at + "a|close", last},
+		"in a catch-up":   {first + "|close", unknown + "|> history|history 1|@5" + at + "a|> history since 5" + login + "|close", last},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, scripts, func(t *testing.T, u *uplink.Uplink) {
+				if a, b := next[client.Message](t, u), next[client.Message](t, u); a.Text+b.Text != "ab" {
+					t.Errorf("got %q and %q", a.Text, b.Text)
+				}
+			})
+		})
+	}
+}
+
+// Messages that came before an answer must not move the place back behind that answer.
+//
+// Rules: X-8
+func TestPlaceStaysBehindAnOwnMessage(t *testing.T) {
+	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z"
+	const since, login = "> stamp|modeok|> history since ", "|history 0|> login ann|loginok|> users|users ann"
+	run(t, []string{
+		help + "> history 1|history 0|" + since + "0" + login + "|> msg hi|" + flood(500, at) + "msgok 1 501" + at + "|close",
+		help + since + "501" + login + "|@502" + at + " msg bob end",
+	}, func(t *testing.T, u *uplink.Uplink) {
+		say(u, false, "hi")
+		for next[client.Message](t, u).Text != "end" {
+			<-time.After(time.Millisecond) // so that most messages still wait at the answer
+		}
+	})
+}
+
+// flood returns the steps that send n messages, with IDs from 1.
+func flood(n int, at string) (steps string) {
+	for id := range n {
+		steps += fmt.Sprintf("@%d%s msg bob a|", id+1, at)
+	}
+	return steps
 }
