@@ -91,8 +91,19 @@ export class Session {
 
   /** @param {Line} line */
   #receive(line) {
-    if (this.#deferred && !line.privately) this.#deferred.push(line);
-    else this.#chat.receive(line);
+    if (this.#deferred && !line.privately) return void this.#deferred.push(line);
+    this.#noticeFall(line.id, this.#chat.room.newest);
+    this.#chat.receive(line);
+  }
+
+  /**
+   * A new message with a lower ID shows that the server has an older history now (X-2). The catch-up
+   * cannot see that if nobody has written since, or if the connection has stayed open.
+   * @param {number} id
+   * @param {number} earlier the ID of a message before it
+   */
+  #noticeFall(id, earlier) {
+    if (id > 0 && id < earlier && !this.#chat.room.has(id)) this.#chat.clearHistory();
   }
 
   /** @param {Link} link */
@@ -289,6 +300,7 @@ export class Session {
     try {
       const { line } = await this.#wire.request(c.name ? `privmsg ${c.name} ${m.text}` : `msg ${m.text}`);
       if (line.kind !== "msgok") return this.#refused(c, m, line);
+      this.#noticeFall(line.id, m.at);
       this.#chat.confirm(c, m, line);
       if (!this.#chat.me.sure && m.id > 0) await this.#findName(m.id);
     } catch (error) {

@@ -187,6 +187,18 @@ test("after a restart with an earlier clock and no history, new messages follow 
   assert.deepEqual(texts(), ["a", "b", "c", "d", "e"]);
 });
 
+for (const first of ["bob", "we"]) {
+  test(`if IDs fall and ${first} wrote next, that message is at the end, and the history loads again (X-2)`, async () => {
+    await greet(["history 2", line(5, "bob", "restored"), line(90, "bob", "gone")]);
+    if (first === "we") session.send(chat.room, "new");
+    await socket.receive(first === "we" ? "msgok 1 7 2026-11-22T16:49:00.007Z" : line(7, "bob", "new"));
+    session.loadOlder();
+    assert.equal(socket.sent.at(-1), "history before 7 100");
+    await socket.receive("history 1", line(5, "bob", "restored"));
+    assert.deepEqual(texts(), ["restored", "new"]);
+  });
+}
+
 test("if the room was empty before a lost connection, all missed messages can load", async () => {
   await greet(["history 0"]);
   session.loadOlder();
