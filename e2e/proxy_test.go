@@ -65,6 +65,7 @@ func behind(t *testing.T, name string, changes ...string) site {
 		"listen 443", "listen 127.0.0.1:"+s.https, "bind :", "bind 127.0.0.1:", "443", s.https, "1300", s.plain, "1380", s.secure)...)
 	write(t, dir, "config", fmt.Sprintf(p.around, here.Replace(blocks(t, p.language)[0])))
 	daemon(t, dir, s.https, name, strings.Fields(p.command)...)
+	s.dialFrom("127.0.0.1", s.https).conn.Close() // a proxy answers only after it has opened all its ports
 	return s
 }
 
