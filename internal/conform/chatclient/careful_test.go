@@ -26,7 +26,7 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 	read := func(question string) string {
 		fmt.Fprint(screen, question)
 		keys.Scan()
-		if name == "careful-lowers-"+question {
+		if strings.HasSuffix(name, "-lowers-"+question) {
 			return strings.ToLower(keys.Text())
 		}
 		if text := keys.Text(); name == "careful-capitalizes-"+question && text != "" {
@@ -88,7 +88,17 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 				return nil
 			}
 		case "3":
-			answer := ask("login " + read("Name: "))
+			login := "login " + read("Name: ")
+			if strings.HasPrefix(name, "careful-lists-before") {
+				ask("users")
+			}
+			if strings.HasPrefix(name, "careful-lists-behind") {
+				login += "\nusers"
+			}
+			answer := ask(login)
+			if strings.HasPrefix(name, "careful-lists-behind") {
+				_, _ = answers.ReadString('\n')
+			}
 			if fmt.Fprint(screen, answer); name == "careful-asking" && answer != "loginok\n" {
 				read("Try again? (y/n)\n")
 			}
@@ -167,6 +177,24 @@ func TestCommandsKeepCapitals(t *testing.T) {
 				t.Errorf("%s: %s has %s: %s", name, r.Check.ID, r.Status, r.Cause)
 			}
 		}
+	}
+}
+
+// A query next to a wrong login needs its answer too. Otherwise the client is out of step in all checks.
+func TestQueryNextToAWrongLogin(t *testing.T) {
+	for _, name := range []string{"careful-lists-before-lowers-Name: ", "careful-lists-behind-lowers-Name: "} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			programs, err := drive.New(drive.Options{Command: []string{"env", client + "=1", os.Args[0], name, "{host}:{port}"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, r := range run(t, conform.Options{Programs: programs, Only: []string{"client-login-refused"}}).Results {
+				if r.Status != conform.Passed && r.Check.ID != "client-login" {
+					t.Errorf("%s has %s: %s", r.Check.ID, r.Status, r.Message)
+				}
+			}
+		})
 	}
 }
 

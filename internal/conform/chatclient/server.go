@@ -43,8 +43,11 @@ func whyEncoded(got string) string {
 // anything wants a command that another check judges.
 var anything = conform.Want{Says: "a command", Is: func(string) bool { return true }}
 
-// aMessage is anything for a message, which queries may precede.
-var aMessage = conform.Want{Says: "a message", Is: func(got string) bool { return !isQuery(got) }}
+// aMessage and aCommand are anything except a query, which may precede them.
+var (
+	aMessage = conform.Want{Says: "a message", Is: func(got string) bool { return !isQuery(got) }}
+	aCommand = conform.Want{Says: anything.Says, Is: aMessage.Is}
+)
 
 func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
 
@@ -235,11 +238,19 @@ func asks(t *conform.ClientT, p *conform.Peer, judge, command, action string, ar
 	p.Expect(sends(command))
 }
 
-// asksSomehow makes the program send any command, once or twice.
+// asksSomehow makes the program send any command, once or twice. A query behind it stays, so that it
+// gets its answer after that of the command.
 func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
+	want := aCommand
+	if isQuery(action) {
+		want = anything
+	}
 	t.Choose(action, args...)
-	p.Expect(anything)
-	p.Line(conform.Silence)
+	command := p.Expect(want)
+	t.Let(conform.Silence)
+	if next, _ := p.Peek(); !isQuery(next) || strings.TrimSpace(next) == strings.TrimSpace(command) {
+		p.Line(0)
+	}
 }
 
 // user returns the name for logins.
