@@ -177,7 +177,7 @@ func (t *T) Overlooks(id string) bool {
 // Learn stores what the check has learned about the program, for the checks that need it.
 func (t *T) Learn(lesson string) { t.lesson = lesson }
 
-// Learned returns what a check has learned, or "". The present check must need it, or follow its wave.
+// Learned returns what a check has learned, or "". The present check must need it, or have a later phase.
 func (t *T) Learned(id string) string { return t.learned(id) }
 
 // verdict ends a check: the methods of [T] panic with it, and the runner recovers it.

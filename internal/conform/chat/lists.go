@@ -122,8 +122,9 @@ func users(t *conform.ServerT) {
 	}
 }
 
+// cutUsers runs alone and after each repeat of users, because any message or notice may end the list.
 func cutUsers(t *conform.ServerT) {
-	if t.Learned("users") == unendedList { // else it passes whenever other checks publish enough
+	if t.Learned("users") == unendedList {
 		t.Unmet("it requires a newline after the list: see users")
 	}
 	splitCommand(t, "users", t.Connect)

@@ -42,7 +42,7 @@ var segments = []*conform.Check{
 		},
 	},
 	{
-		ID: "cut-users", Rule: proto.P6, Also: []proto.Rule{proto.P55}, Step: listFrom, Points: 1,
+		ID: "cut-users", Rule: proto.P6, Also: []proto.Rule{proto.P55}, Phase: conform.Alone, Step: listFrom, Points: 1,
 		Title: "`users` that is split at any place gets one answer", Hint: oneRead,
 		TestServer: cutUsers,
 	},

@@ -13,6 +13,7 @@ import (
 const careless = `
 import socketserver, sys, threading, time, contextlib
 slip, clients, places, lock = sys.argv[1], [], {}, threading.RLock()
+notices = ["Anonymous9 has joined\n"]
 class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
     def send(self, line):
@@ -23,6 +24,8 @@ class Client(socketserver.StreamRequestHandler):
             self.held = line
         if slip == "unended cmderr, bare private msgok" and line.startswith("cmderr"):
             self.held = line
+        if slip == "unended users, one notice" and line.startswith("users"):
+            self.held = line + (notices.pop() if notices else "")
         with contextlib.suppress(OSError):
             if slip == "small queue" and self.sent > 256:
                 self.request.shutdown(2)
@@ -165,6 +168,7 @@ func TestMissingNewlineNextToMessages(t *testing.T) {
 	}{
 		"unended cmderr, bare private msgok": {[]string{"cut-unknown", "unknown-command", "privmsg-delivered"}, conform.Passed},
 		"unended users":                      {[]string{"cut-users", "users", "cut-msg"}, conform.Skipped},
+		"unended users, one notice":          {[]string{"cut-users", "users", "cut-msg"}, conform.Skipped},
 	} {
 		t.Run(slip, func(t *testing.T) {
 			t.Parallel()
