@@ -16,6 +16,9 @@ const (
 	maxMargins = 500
 )
 
+// bars may frame wrapped rows. No text of a check has them.
+const bars = "|│┃║"
+
 func (s *search) isDone(screen string) bool {
 	for len(s.texts) > 0 {
 		if text := s.texts[0]; !IsOn(screen[s.at:], text) {
@@ -39,10 +42,10 @@ func unwrap(screen string) string {
 	for row := range strings.Lines(screen) {
 		long := len(row) > minWrapped
 		if wrapped {
-			row = strings.TrimLeft(row, " \t")
+			row = strings.TrimLeft(row, " \t"+bars)
 		}
 		if wrapped = long && strings.HasSuffix(row, "\n"); wrapped {
-			row = strings.TrimRight(row, " \n") + " "
+			row = strings.TrimRight(row, " \n"+bars) + " "
 		}
 		joined.WriteString(row)
 	}

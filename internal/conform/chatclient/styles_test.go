@@ -81,11 +81,12 @@ while choice := input("> "):
             print("Unexpected:", answer)
             assert style != "crashes at cmderr"
             conn.close()
-    elif choice == "6" and style == "wraps the inbox":
+    elif choice == "6" and style in ("wraps the inbox", "frames the inbox"):
         conn.sendall(b"inbox\n")
         lines = conn.makefile(encoding="utf-8")
         for _ in range(int(lines.readline().split()[1])):
-            print(textwrap.fill("Message: " + lines.readline(), 50))
+            for row in textwrap.wrap("Message: " + lines.readline(), 50):
+                print(f"│ {row:50} |" if style == "frames the inbox" else row)
     elif choice == "6":
         if style == "syncs before the inbox":
             ask("sync")
@@ -201,6 +202,7 @@ func TestStyles(t *testing.T) {
 
 		"wraps words":              {"client-joke", false},
 		"wraps the inbox":          {"client-inbox-utf8", false},
+		"frames the inbox":         {"client-inbox-words", false},
 		"shows word by word":       {"client-joke", true},
 		"translates a full server": {"client-server-full", false},
 		"hides a full server":      {"client-server-full", true},
