@@ -63,6 +63,7 @@ type Uplink struct {
 	status Status
 	name   string        // that the user wants
 	last   int64         // ID of the newest public message
+	former int64         // last before a catch-up has lowered it; 0 after a new message has confirmed that
 	placed bool          // the server has told us where its history ends, so last is valid
 	own    []ownMessage  // the newest own messages with ID 0
 	inbox  bool          // the server's inbox may have messages, which end with the connection
@@ -153,7 +154,7 @@ func (u *Uplink) Run(ctx context.Context) {
 // persist connects again and again, until ctx ends or the server sends us away.
 func (u *Uplink) persist(ctx context.Context, address string) {
 	if address != u.status.Address {
-		u.status, u.last, u.placed, u.extra = Status{Address: address}, 0, false, 0
+		u.status, u.last, u.former, u.placed, u.extra = Status{Address: address}, 0, 0, false, 0
 	}
 	for backoff := firstBackoff; ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {
 		u.enter(Connecting, nil)

@@ -117,7 +117,7 @@ func (v *visit) giveUpName() {
 // longest time has brought nothing, the next connection skips the missed messages.
 func (v *visit) easeCatchUp(advanced bool) {
 	if v.extra == maxExtra && !advanced {
-		v.last, v.placed = 0, false
+		v.last, v.former, v.placed = 0, 0, false
 	}
 	v.extra = min(2*v.extra+v.opts.Timeout, maxExtra)
 }
@@ -146,8 +146,27 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 	}
 	ctx, cancel := v.conn.WithTimeout(ctx, v.opts.Timeout+v.extra)
 	defer cancel()
-	gap, err = v.conn.CatchUp(ctx, v.last, v.deliver)
+	if err := v.resumeFormer(ctx); err != nil {
+		return true, err
+	}
+	from := v.last
+	if gap, err = v.conn.CatchUp(ctx, from, v.deliver); v.last < from {
+		v.former = max(v.former, from)
+	}
 	return gap || first, err
+}
+
+// resumeFormer returns to the former place if this server knows it. Then IDs have not fallen: the
+// previous server was only behind, like a node that is cut off from its cluster.
+func (v *visit) resumeFormer(ctx context.Context) error {
+	if v.former <= v.last {
+		return nil
+	}
+	page, err := v.conn.History(ctx, proto.Page{Range: proto.Since, ID: v.former, N: 1})
+	if err == nil && (!page.Gap || len(page.Messages) > 0) {
+		v.last = v.former
+	}
+	return fatal(err)
 }
 
 func (v *visit) login(ctx context.Context) error {
@@ -298,7 +317,7 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 }
 
 // relay delivers messages until stop returns, because on a slow link an answer can take minutes.
-// Meanwhile it owns last, own and dropped. During the greeting, the messages belong to the catch-up.
+// Meanwhile it owns last, former, own and dropped. During the greeting, the messages belong to the catch-up.
 func (v *visit) relay(ctx context.Context) (stop func()) {
 	if v.status.State != Online {
 		return func() {}
@@ -328,6 +347,9 @@ func (v *visit) deliver(m client.Message) {
 		v.emit(Gap{})
 	}
 	v.last = cmp.Or(m.Stamp.ID, v.last) // not the maximum, because IDs can fall
+	if m.Stamp.ID > 0 && v.status.State == Online {
+		v.former = 0
+	}
 	if m.Private || !slices.Contains(v.own, ownOf(m.Text, m.Stamp)) {
 		v.emit(m)
 	}
