@@ -50,6 +50,30 @@ func TestReturnToARefusal(t *testing.T) {
 	}
 }
 
+// TestOlderLoadBehindARefusal scrolls up to a refused message that is older than all loaded ones.
+// If the log stayed at that message, it would load page after page.
+func TestOlderLoadBehindARefusal(t *testing.T) {
+	s := serve(t)
+	tb := s.open(1280, 800)
+	tb.waitState("anonymous")
+	tb.flood(30)
+	tb.wait(`document.querySelector("#log .refused")`)
+	s.stop()
+	s.flags = []string{"--spam-rate", "0"}
+	tb.wait(`!document.querySelector("#retry").hidden`)
+	s.start()
+	tb.waitState("anonymous")
+	s.dial().lines(0, 1100)
+	tb.waitText("line 1099")
+	const count = `document.querySelectorAll("#log .text").length`
+	before := get[int](tb, count)
+	tb.run(`document.querySelector("#log").scrollTop = 0`)
+	tb.wait(fmt.Sprint(count, " > ", before))
+	if tb.do(twoFrames); get[float64](tb, `document.querySelector("#log").scrollTop`) == 0 {
+		t.Error("older messages have loaded, and the log is still at its top")
+	}
+}
+
 // TestDoubleClick closes a conversation. The next one moves under the pointer, and must stay.
 func TestDoubleClick(t *testing.T) {
 	s := serve(t)

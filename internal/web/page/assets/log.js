@@ -370,6 +370,7 @@ export class LogView {
   /**
    * Returns the first message whose beginning is visible. If one long message fills the
    * box, returns that. It passes over messages without an answer, because they may move to the end.
+   * It also passes over those before the oldest ID, because older history will come behind them.
    * @returns {Message | undefined}
    */
   #firstVisible() {
@@ -384,7 +385,8 @@ export class LogView {
       else low = middle + 1;
     }
     if (low > 0 && elements[low].offsetTop > scrollTop + clientHeight) low--;
-    const stays = (/** @type {Message} */ { state }) => state === "sent" || state === "refused";
+    const oldest = this.#conversation?.complete === false ? this.#conversation.oldest : 0;
+    const stays = (/** @type {Message} */ { state, at }) => (state === "sent" || state === "refused") && at >= oldest;
     return messages.slice(low).find(stays) ?? messages.findLast(stays) ?? messages[low];
   }
 
