@@ -449,6 +449,10 @@ func spamBlockIsForOne(t *conform.ServerT) {
 func spamLoginLiftsNothing(t *conform.ServerT) {
 	requireGuests(t)
 	alice := blocked(t, t.Connect)
+	if t.SpamBlock() >= conform.DefaultSpamBlock { // a shorter one may be over afterwards
+		t.Note("Alice waits for a second. Otherwise her next message would cause a new block.")
+		t.Pause(time.Second + conform.Gap)
+	}
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
 	stillRefused(t, alice, "under another name")
