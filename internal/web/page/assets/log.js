@@ -370,7 +370,7 @@ export class LogView {
   /**
    * Returns the first message whose beginning is visible. If one long message fills the
    * box, returns that. It passes over messages without an answer, because they may move to the end.
-   * It also passes over those before the oldest ID, because older history will come behind them.
+   * It also passes over refused ones before the oldest ID, because older history will come behind them.
    * @returns {Message | undefined}
    */
   #firstVisible() {
@@ -386,7 +386,7 @@ export class LogView {
     }
     if (low > 0 && elements[low].offsetTop > scrollTop + clientHeight) low--;
     const oldest = this.#conversation?.complete === false ? this.#conversation.oldest : 0;
-    const stays = (/** @type {Message} */ { state, at }) => (state === "sent" || state === "refused") && at >= oldest;
+    const stays = (/** @type {Message} */ { state, at }) => state === "sent" || (state === "refused" && at >= oldest);
     return messages.slice(low).find(stays) ?? messages.findLast(stays) ?? messages[low];
   }
 
