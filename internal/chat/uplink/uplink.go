@@ -61,13 +61,11 @@ type Uplink struct {
 	// Owned by Run.
 	done   <-chan struct{}
 	status Status
-	name   string        // that the user wants
-	last   int64         // ID of the newest public message
-	former int64         // last before a catch-up has lowered it; 0 after a new message has confirmed that
-	placed bool          // the server has told us where its history ends, so last is valid
-	own    []ownMessage  // the newest own messages with ID 0
-	inbox  bool          // the server's inbox may have messages, which end with the connection
-	extra  time.Duration // added to Timeout until a catch-up succeeds
+	name   string // that the user wants
+	place
+	own   []ownMessage  // the newest own messages with ID 0
+	inbox bool          // the server's inbox may have messages, which end with the connection
+	extra time.Duration // added to Timeout until a catch-up succeeds
 }
 
 // New returns an uplink that connects when it runs.
@@ -154,7 +152,7 @@ func (u *Uplink) Run(ctx context.Context) {
 // persist connects again and again, until ctx ends or the server sends us away.
 func (u *Uplink) persist(ctx context.Context, address string) {
 	if address != u.status.Address {
-		u.status, u.last, u.former, u.placed, u.extra = Status{Address: address}, 0, 0, false, 0
+		u.status, u.place, u.extra = Status{Address: address}, place{}, 0
 	}
 	for backoff := firstBackoff; ctx.Err() == nil; backoff = min(2*backoff, maxBackoff) {
 		u.enter(Connecting, nil)

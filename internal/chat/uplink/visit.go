@@ -69,11 +69,11 @@ func (v *visit) greet(ctx context.Context) error {
 	if err := v.ask(ctx, proto.Command{Verb: proto.Help}).Err; fatal(err) != nil || isTemporary(err) {
 		return err
 	}
-	from := v.last
+	from := v.last.ID
 	gap, err := v.catchUp(ctx)
 	v.status.gap = v.status.gap || gap
 	if errors.Is(err, context.DeadlineExceeded) {
-		v.easeCatchUp(v.last != from)
+		v.easeCatchUp(v.last.ID != from)
 	}
 	if fatal(err) != nil {
 		return err
@@ -117,7 +117,7 @@ func (v *visit) giveUpName() {
 // longest time has brought nothing, the next connection skips the missed messages.
 func (v *visit) easeCatchUp(advanced bool) {
 	if v.extra == maxExtra && !advanced {
-		v.last, v.former, v.placed = 0, 0, false
+		v.place = place{}
 	}
 	v.extra = min(2*v.extra+v.opts.Timeout, maxExtra)
 }
@@ -128,7 +128,7 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 	if !slices.Contains(v.status.Commands, "stamp") || !slices.Contains(v.status.Commands, "history") {
 		return true, nil
 	}
-	first := v.last == 0 && (!v.status.known || !v.placed)
+	first := v.last.ID == 0 && (!v.status.known || !v.placed)
 	if first {
 		page := proto.Page{N: 1}
 		if !v.status.known && v.extra < maxExtra {
@@ -149,22 +149,21 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 	if err := v.resumeFormer(ctx); err != nil {
 		return true, err
 	}
-	from := v.last
-	if gap, err = v.conn.CatchUp(ctx, from, v.deliver); v.last < from {
-		v.former = max(v.former, from)
-	}
+	gap, err = v.conn.CatchUp(ctx, v.last.ID, v.deliver)
 	return gap || first, err
 }
 
-// resumeFormer returns to the former place if this server knows it. Then IDs have not fallen: the
-// previous server was only behind, like a node that is cut off from its cluster.
+// resumeFormer returns to the former place if this server has that message. Then the previous one
+// has only lagged behind its cluster. The time counts too, because a restored cluster gives IDs again.
 func (v *visit) resumeFormer(ctx context.Context) error {
-	if v.former <= v.last {
+	if v.former.ID <= v.last.ID {
 		return nil
 	}
-	page, err := v.conn.History(ctx, proto.Page{Range: proto.Since, ID: v.former, N: 1})
-	if err == nil && (!page.Gap || len(page.Messages) > 0) {
-		v.last = v.former
+	page, err := v.conn.History(ctx, proto.Page{Range: proto.Since, ID: v.former.ID - 1, N: 1})
+	for _, m := range page.Messages {
+		if m.Stamp.ID == v.former.ID && m.Stamp.Time.Equal(v.former.Time) {
+			v.last = v.former
+		}
 	}
 	return fatal(err)
 }
@@ -317,7 +316,7 @@ func (v *visit) ask(ctx context.Context, cmd proto.Command) (a Answer) {
 }
 
 // relay delivers messages until stop returns, because on a slow link an answer can take minutes.
-// Meanwhile it owns last, former, own and dropped. During the greeting, the messages belong to the catch-up.
+// Meanwhile it owns the place, own and dropped. During the greeting, the messages belong to the catch-up.
 func (v *visit) relay(ctx context.Context) (stop func()) {
 	if v.status.State != Online {
 		return func() {}
@@ -346,9 +345,8 @@ func (v *visit) deliver(m client.Message) {
 		v.dropped = dropped
 		v.emit(Gap{})
 	}
-	v.last = cmp.Or(m.Stamp.ID, v.last) // not the maximum, because IDs can fall
-	if m.Stamp.ID > 0 && v.status.State == Online {
-		v.former = 0
+	if m.Stamp.ID > 0 {
+		v.former, v.last = higher(v.former, v.last), m.Stamp // IDs can fall
 	}
 	if m.Private || !slices.Contains(v.own, ownOf(m.Text, m.Stamp)) {
 		v.emit(m)
@@ -369,7 +367,7 @@ func ownOf(text string, at client.Stamp) ownMessage {
 // history.
 func (v *visit) sent(text string, at client.Stamp) {
 	const most = 100
-	if v.last = max(v.last, at.ID); at.ID == 0 && !at.Time.IsZero() {
+	if v.last = higher(v.last, at); at.ID == 0 && !at.Time.IsZero() {
 		v.own = append(v.own[max(0, len(v.own)-most):], ownOf(text, at))
 	}
 }
@@ -377,6 +375,20 @@ func (v *visit) sent(text string, at client.Stamp) {
 // pass makes the next catch-up begin after these messages.
 func (v *visit) pass(messages ...client.Message) {
 	for _, m := range messages {
-		v.last = max(v.last, m.Stamp.ID)
+		v.last = higher(v.last, m.Stamp)
 	}
+}
+
+// place is how far we have read the public messages of a server.
+type place struct {
+	last   client.Stamp // the next catch-up begins after this message
+	former client.Stamp // the highest one before that
+	placed bool         // the server has told us where its history ends, so last is valid
+}
+
+func higher(a, b client.Stamp) client.Stamp {
+	if b.ID > a.ID {
+		return b
+	}
+	return a
 }

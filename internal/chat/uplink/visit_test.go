@@ -105,31 +105,32 @@ func TestLoginBehindAFailedMessageIsTried(t *testing.T) {
 }
 
 // After a restore of an old backup, the next catch-up must not begin at an ID from before. But a
-// node that is cut off from its cluster looks the same, until a new message shows that IDs have fallen.
+// node that lags behind its cluster looks the same, so a server that has our old place continues there.
 //
 // Rules
 func TestPlaceFollowsFallingIDs(t *testing.T) {
-	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z msg bob "
+	const help, at, later = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z msg bob ", " 2026-11-22T17:00:00.000Z msg bob "
 	const since, login = "> stamp|modeok|> history since ", "|history 0|> login ann|loginok|> users|users ann"
 	const first = help + "> history 1|history 1|@900" + at + "old|" + since + "900" + login
-	const last = help + since + "5" + login + "|@6" + at + "b"
 	const unknown = help + since + "900|history 0 gap|> history 1|history 1|@5" + at + "a|> history since 5 1|history 0"
-	const fallen = unknown + "|> history|history 1|@5" + at + "a|> history since 5" + login
-	const probe, b = help + "> history since 900 1|", "|@901" + at + "b"
-	for name, scripts := range map[string][]string{
-		"in a connection": {first + "|@5" + at + "a|close", last},
-		"in a catch-up":   {first + "|close", fallen + "|close", probe + "history 0 gap|" + since + "5" + login + b},
-		"only behind":     {first + "|close", fallen + "|close", probe + "history 0|" + since + "900" + login + b},
-		"confirmed":       {first + "|close", fallen + "|@6" + at + "b|close", help + since + "6" + login},
+	for fall, scripts := range map[string][]string{
+		"in a connection": {first + "|@5" + at + "a|close"},
+		"in a catch-up":   {first + "|close", unknown + "|> history|history 1|@5" + at + "a|> history since 5" + login + "|close"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			run(t, scripts, func(t *testing.T, u *uplink.Uplink) {
-				if a, b := next[client.Message](t, u), next[client.Message](t, u); a.Text+b.Text != "ab" {
-					t.Errorf("got %q and %q", a.Text, b.Text)
-				}
-				<-time.After(2 * time.Second) // for the last script
+		for server, answer := range map[string]string{
+			"restored":           "history 0 gap|" + since + "5",
+			"gives the ID again": "history 1|@900" + later + "new|" + since + "5",
+			"not behind":         "history 1|@900" + at + "old|" + since + "900",
+		} {
+			t.Run(fall+", "+server, func(t *testing.T) {
+				last := help + "> history since 899 1|" + answer + login + "|@901" + later + "b"
+				run(t, append(scripts, last), func(t *testing.T, u *uplink.Uplink) {
+					if a, b := next[client.Message](t, u), next[client.Message](t, u); a.Text+b.Text != "ab" {
+						t.Errorf("got %q and %q", a.Text, b.Text)
+					}
+				})
 			})
-		})
+		}
 	}
 }
 
