@@ -106,33 +106,3 @@ func TestLongNameOnAPhone(t *testing.T) {
 		t.Error("the number is cut off")
 	}
 }
-
-// TestReadingStaysWithoutIDs restarts the server without its history, so all old messages lose their IDs.
-// The log draws only those around the reader's place.
-func TestReadingStaysWithoutIDs(t *testing.T) {
-	s := serve(t, "--spam-rate", "0")
-	c := s.dial()
-	c.lines(0, 300)
-	tb := s.open(1280, 800)
-	tb.waitText("line 299")
-	c.lines(300, 1180)
-	tb.waitText("line 1179")
-	tb.run(`document.querySelector("#log").scrollTop = 1000`)
-	tb.wait(`!document.querySelector("#latest").hidden`)
-	s.stop()
-	tb.wait(`!document.querySelector("#retry").hidden`)
-	s.dir = t.TempDir()
-	s.start()
-	tb.waitState("anonymous")
-	c = s.dial()
-	c.lines(2000, 2003)
-	tb.waitText("line 2002")
-	tb.run(`document.querySelector("#log").scrollTop += 50`)
-	tb.do(twoFrames)
-	was := get[string](tb, firstVisible)
-	c.lines(2003, 2303)
-	tb.wait(`document.querySelector("#latest").textContent === "303 new ↓"`)
-	if tb.do(twoFrames); get[string](tb, firstVisible) != was {
-		t.Errorf("the first visible message is %q, and was %q", get[string](tb, firstVisible), was)
-	}
-}

@@ -199,6 +199,12 @@ for (const first of ["bob", "we"]) {
   });
 }
 
+test("a node that lags may deliver a known message again, which clears nothing", async () => {
+  await greet(["history 2", line(11, "bob", "a"), line(12, "bob", "b")]);
+  await socket.receive(line(11, "bob", "a"));
+  assert.deepEqual(texts(), ["a", "b"]);
+});
+
 test("if the room was empty before a lost connection, all missed messages can load", async () => {
   await greet(["history 0"]);
   session.loadOlder();
