@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,31 +19,28 @@ import (
 func TestHostileTexts(t *testing.T) {
 	s := serve(t)
 	c := s.user("script")
-	texts := map[string]string{ // message: what the page shows, or "" for the same
-		`<script>document.title = "mine"</script>`:                                   "",
-		`<img src=x onerror="document.title = 'mine'">`:                              "",
-		`<svg onload=alert(1)><a href="javascript:x">x</a>`:                          "",
-		`javascript:alert(1) data:text/html,<b>x</b>`:                                "",
-		"\x1b[2J\x1b]0;mine\x07 bell \u009b31m":                                      "?[2J?]0;mine? bell ?31m",
-		"run \u202etxt.sh\u202c now":                                                 "run ?txt.sh now", // with the override, users see hs.txt and copy txt.sh
-		"@1 2026-11-22T16:49:00.123Z msg bob not from bob":                           "",
-		"msg bob neither":                                                            "",
-		"a\u2028b\u2029c\u0000":                                                      "a?b?c",
-		strings.Repeat("long", 250):                                                  "",
-		strings.Repeat("e\u0301\u0323\u0300", 200):                                   "",
-		"tower " + strings.Repeat("\u0301", 10) + " " + strings.Repeat("\u0323", 10): "",
-		"&lt;b&gt; &amp; </textarea></p></div>":                                      "",
+	texts := []struct{ sent, shown string }{ // shown is "" if it is the same
+		{`<script>document.title = "mine"</script>`, ""},
+		{`<img src=x onerror="document.title = 'mine'">`, ""},
+		{`<svg onload=alert(1)><a href="javascript:x">x</a>`, ""},
+		{`javascript:alert(1) data:text/html,<b>x</b>`, ""},
+		{"\x1b[2J\x1b]0;mine\x07 bell \u009b31m", "?[2J?]0;mine? bell ?31m"},
+		{"run \u202etxt.sh\u202c now", "run ?txt.sh now"}, // with the override, users see hs.txt and copy txt.sh
+		{"@1 2026-11-22T16:49:00.123Z msg bob not from bob", ""},
+		{"msg bob neither", ""},
+		{"a\u2028b\u2029c\u0000", "a?b?c"},
+		{strings.Repeat("long", 250), ""},
+		{strings.Repeat("e\u0301\u0323\u0300", 200), ""},
+		{"tower " + strings.Repeat("\u0301", 10) + " " + strings.Repeat("\u0323", 10), ""},
+		{"&lt;b&gt; &amp; </textarea></p></div>", ""},
 	}
 	tb := s.open(390, 844)
-	for text, shown := range texts {
-		if shown == "" {
-			shown = text
-		}
-		c.send("msg " + text)
+	for _, text := range texts {
+		c.send("msg " + text.sent)
 		if answer := c.expect("msg"); strings.HasPrefix(answer, "msgerr") {
-			t.Fatalf("%q: %s", text, answer)
+			t.Fatalf("%q: %s", text.sent, answer)
 		}
-		tb.waitText(shown)
+		tb.waitText(cmp.Or(text.shown, text.sent))
 		c = again(s, c)
 	}
 	if links := get[int](tb, `document.querySelectorAll("#log a, #log img, #log script, #log svg").length`); links != 0 {
