@@ -346,7 +346,7 @@ func (v *visit) deliver(m client.Message) {
 		v.emit(Gap{})
 	}
 	if m.Stamp.ID > 0 {
-		v.former, v.last = higher(v.former, v.last), m.Stamp // IDs can fall
+		v.moveTo(m.Stamp)
 	}
 	if m.Private || !slices.Contains(v.own, ownOf(m.Text, m.Stamp)) {
 		v.emit(m)
@@ -382,8 +382,17 @@ func (v *visit) pass(messages ...client.Message) {
 // place is how far we have read the public messages of a server.
 type place struct {
 	last   client.Stamp // the next catch-up begins after this message
-	former client.Stamp // the highest one before that
+	former client.Stamp // the latest one from which the IDs have fallen
 	placed bool         // the server has told us where its history ends, so last is valid
+}
+
+// moveTo follows the IDs, which can fall. The time decides which former place matters,
+// because one from before a restore can stay the highest for ever.
+func (p *place) moveTo(at client.Stamp) {
+	if at.ID < p.last.ID && p.last.Time.After(p.former.Time) {
+		p.former = p.last
+	}
+	p.last = at
 }
 
 func higher(a, b client.Stamp) client.Stamp {
