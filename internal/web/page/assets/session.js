@@ -143,14 +143,16 @@ export class Session {
     const chat = this.#chat;
     const from = chat.last;
     let last = from;
-    const first = chat.room.newest === 0;
+    // Only the newest messages would leave a hole behind those without an ID.
+    const first = chat.room.newest === 0 && !chat.room.messages.some((m) => m.state === "sent");
     for (let more = !first, blocks = 0; more; blocks++) {
       if (blocks === maxBlocks) {
         last = await this.#loadNewest(from, true);
         break;
       }
       const { line, block } = await this.#wire.request(`history since ${last}`);
-      chat.gapNext = line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
+      chat.gapNext &&= last === 0; // else the answer tells
+      chat.gapNext ||= line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
       chat.addHistory(block, from);
       last = block.at(-1)?.id ?? last;
       // In a busy room there is always another one, but soon the live messages continue the block.
@@ -191,6 +193,7 @@ export class Session {
       return 0;
     }
     const newest = block.at(-1)?.id ?? last;
+    if (missedMany) this.#chat.room.keep((m) => m.state !== "sent"); // also those without an ID
     if (missedMany || newest < last) this.#chat.clearHistory();
     this.#chat.room.complete = false; // there may be more than one block, even if the room was empty before
     this.#chat.addHistory(block, last || this.lastRead);

@@ -221,8 +221,26 @@ test("after a restart without history, the next message has the gap, whenever it
   await socket.receive("history 0");
   await greetAgain(["history 0"]);
   await greetAgain(["history 1", line(20, "bob", "b")]);
-  await socket.receive(line(21, "bob", "c"));
+  await socket.receive("history 0", line(21, "bob", "c"));
   assert.deepEqual(gaps(), [false, true, false]);
+});
+
+test("after a restart without history, missed messages continue the old ones", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  await greetAgain(["history 0 gap"]);
+  await socket.receive("history 0");
+  await socket.receive("history 0");
+  await greetAgain(["history 1 gap", line(20, "bob", "b")]);
+  await socket.receive("history 0");
+  assert.deepEqual(socket.sent, ["history since 20"]);
+  assert.deepEqual(texts(), ["a", "b"]);
+});
+
+test("after too many missed messages, none without an ID hides that older ones can load", async () => {
+  await greet(["history 0"], { live: [line(0, "bob", "alone")] });
+  await greetAgain(["history 1", line(1, "bob", "missed")]);
+  for (const id of [2, 3, 4, 5, 99]) await socket.receive("history 1", line(id, "bob", `missed ${id}`));
+  assert.deepEqual(texts(), ["missed 99"]);
 });
 
 test("our own message can have the gap", async () => {
