@@ -57,6 +57,9 @@ func isInUse(name string) bool {
 // messages. The file may be missing or damaged, but no server may use it ([ErrInUse]). It keeps
 // its owner and rights. Clients learn that messages from before now may be missing.
 func Restore(ctx context.Context, name, from string, now time.Time) (messages int64, err error) {
+	if whole := ownerOf(name); whole != "" {
+		return 0, fmt.Errorf("%s belongs to %s: give that name", name, whole)
+	}
 	if mayBeServedElsewhere(from) {
 		return 0, fmt.Errorf("cannot restore %s: %w", from, errElsewhere)
 	}
@@ -134,6 +137,17 @@ func replaceable(name string) error {
 
 // parts are the endings of SQLite's names for the files of one database.
 var parts = []string{"", "-wal", "-shm", "-journal"}
+
+// ownerOf returns the database for which SQLite reserves a name, or "".
+func ownerOf(name string) string {
+	for _, part := range parts[1:] {
+		whole, ok := strings.CutSuffix(name, part)
+		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() {
+			return whole
+		}
+	}
+	return ""
+}
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
 // to any file of the name. An empty file, such as a lock creates, displaces nothing, and its

@@ -223,6 +223,17 @@ func TestRestoreOfAMissingFile(t *testing.T) {
 	}
 }
 
+// A shell completes the name of a history to one of the files next to it.
+func TestRestoreSparesThePartsOfAHistory(t *testing.T) {
+	file, backup := stored(t, "one"), stored(t, "two")
+	open(t, history.Options{File: file})
+	for _, part := range []string{"-wal", "-shm", "-journal"} {
+		if _, err := history.Restore(t.Context(), file+part, backup, noon); err == nil || !strings.Contains(err.Error(), "belongs to "+file) {
+			t.Errorf("%s: got %v", part, err)
+		}
+	}
+}
+
 // A server that is killed during a backup begins another at its next start, again and again.
 func TestKilledBackupsDoNotPileUp(t *testing.T) {
 	log, backup := make(firstLines, 10), filepath.Join(t.TempDir(), "backup[1].db")
