@@ -111,8 +111,8 @@ func surveyLogin(t *conform.ClientT) {
 }
 
 func loginRefused(t *conform.ClientT) {
-	p := connected(t)
-	showsReasons(t, p, func() { asksToLogIn(t, p) }, "loginok", "loginerr "+taken, "loginerr "+noName)
+	start := func() *conform.Peer { return connected(t) }
+	showsReasons(t, start, func(p *conform.Peer) { asksToLogIn(t, p) }, "loginok", "loginerr "+taken, "loginerr "+noName)
 }
 
 // segments splits an answer at every place, or at two places if a person operates the

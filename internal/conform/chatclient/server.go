@@ -271,7 +271,7 @@ func inStep(t *conform.ClientT, p *conform.Peer) {
 	asksToLogIn(t, p)
 	p.Send("loginerr " + taken)
 	t.Shows(from, refusal(t))
-	if refusal(t) == taken || t.ByHand() {
+	if refusal(t) == taken || strings.HasSuffix(t.Learned(refusedID), staying) || t.ByHand() {
 		return
 	}
 	// Its own words may be the same for any answer but “loginok”.
@@ -286,7 +286,9 @@ func inStep(t *conform.ClientT, p *conform.Peer) {
 
 // refusal returns how the program shows that a name is taken: with the reason, or with its
 // own words. Checks of framing recognise the answer by that. They do not judge the words.
-func refusal(t *conform.ClientT) string { return cmp.Or(t.Learned(refusedID), taken) }
+func refusal(t *conform.ClientT) string {
+	return cmp.Or(strings.TrimSuffix(t.Learned(refusedID), staying), taken)
+}
 
 // readsOn proves with an inbox that the program assigns the next answer to the right
 // command.

@@ -75,10 +75,13 @@ func publicUTF8(t *conform.ClientT) {
 }
 
 func publicRefused(t *conform.ClientT) {
-	p := loggedIn(t)
 	text := t.Text("too much")
 	var block time.Duration
-	showsReasons(t, p, func() {
+	start := func() *conform.Peer {
+		block = 0
+		return loggedIn(t)
+	}
+	showsReasons(t, start, func(p *conform.Peer) {
 		t.Pause(block) // a program may hold messages back until the block has ended
 		block = late
 		t.Choose("public", text)

@@ -39,10 +39,13 @@ func private(t *conform.ClientT) {
 }
 
 func privateRefused(t *conform.ClientT) {
-	p := authorized(t)
 	to, text := t.Name("nobody"), t.Text("are you there")
-	listsToo(t, p, to) // the recipient may leave before the message comes
-	showsReasons(t, p, func() {
+	start := func() *conform.Peer {
+		p := authorized(t)
+		listsToo(t, p, to) // the recipient may leave before the message comes
+		return p
+	}
+	showsReasons(t, start, func(p *conform.Peer) {
 		t.Choose("private", to, text)
 		p.Expect(aMessage) // client-private covers the line
 	}, "msgok 1", "msgerr "+nobody)

@@ -31,8 +31,10 @@ func react(t *conform.ClientT, p *conform.Peer, ask func(), answer string) react
 
 // showsReasons makes the program run into refusals, and then into none. The program must
 // show each reason. It may use its own words, if they say more than that it was refused.
-// ask makes it send the command.
-func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted string, refusals ...string) {
+// start starts a copy of the program, and request makes that send the command.
+func showsReasons(t *conform.ClientT, start func() *conform.Peer, request func(*conform.Peer), accepted string, refusals ...string) {
+	p := start()
+	ask := func() { request(p) }
 	whenSettled(t)
 	menu := t.Screen()
 	var shown []reaction
@@ -57,6 +59,20 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 	}
 	right := react(t, p, ask, accepted)
 	noteFalseAlarm(t, right.after, accepted, shown[0].after)
+	again := shown[0]
+	if inOwnWords[0] {
+		// Not before the success: a program may count refusals, or keep the last one on its screen.
+		// It may log in only once. Then its menu gets the name as a choice, and may not survive that.
+		t.Manages(func() { again = react(t, p, ask, refusals[0]) })
+	}
+	stays := false
+	if last := len(refusals) - 1; inOwnWords[last] {
+		right, stays = withoutOldRefusals(t, menu, shown[last], right, func() reaction {
+			p = start()
+			whenSettled(t)
+			return react(t, p, ask, accepted)
+		})
+	}
 	for i, refusal := range refusals {
 		if inOwnWords[i] && own(shown[i].all, right.all) == "" {
 			t.Fail(conform.NotShown, "to show "+conform.Quote(reasonOf(refusal)), "it showed the same after “%s” and “%s”", refusal, accepted)
@@ -66,12 +82,28 @@ func showsReasons(t *conform.ClientT, p *conform.Peer, ask func(), accepted stri
 		}
 	}
 	if inOwnWords[0] {
-		// Not before the success: a program may count refusals, or keep the last one on its screen.
-		again := shown[0]
-		// It may log in only once. Then its menu gets the name as a choice, and may not survive that.
-		t.Manages(func() { again = react(t, p, ask, refusals[0]) })
-		judgeWords(t, menu, shown, right, again)
+		words := judgeWords(t, menu, shown, right, again)
+		if stays {
+			words += staying
+		}
+		t.Learn(words)
 	}
+}
+
+// staying follows the learned words of a program that shows old refusals again.
+const staying = "\nstays"
+
+// withoutOldRefusals returns the reaction to a success. If that repeats the refusal before it, the
+// program may draw a log again. A new copy then shows the success alone.
+func withoutOldRefusals(t *conform.ClientT, menu string, refused, right reaction, afresh func() reaction) (success reaction, stays bool) {
+	if own(refused.after, menu) == "" || own(refused.after, menu+right.all) != "" {
+		return right, false
+	}
+	t.Note("The program may show old refusals again, so a new copy of it gets only the success.")
+	if !t.Manages(func() { success = afresh() }) || own(success.after, menu+right.all) != "" {
+		return right, false // after a refusal, it has not shown the success
+	}
+	return success, own(refused.after, menu+success.all) != ""
 }
 
 var alarm = regexp.MustCompile(`(?i)(^| )(error|failed|not|no|refused|unexpected)[ :]`)
@@ -91,8 +123,8 @@ func noteFalseAlarm(t *conform.ClientT, shown, accepted, afterRefusal string) {
 
 // judgeWords judges a program that shows refusals in its own words. again is its reaction to
 // the first refusal when that comes again. A program that reads only a part of an answer shows
-// another part then.
-func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction) {
+// another part then. judgeWords returns the words for the first refusal.
+func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction) string {
 	first, last := refused[0], refused[len(refused)-1]
 	usual := menu + right.all // the menu may show the state, which only a success changes
 	bare := without(user(t), t.FirstMenu(), menu)
@@ -118,6 +150,7 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 		t.Fail(conform.NotShown, "to show the reason", "it showed %s, whatever the reason was", conform.Quote(words))
 	}
 	t.Remark("it shows reasons in its own words, such as %s", conform.Quote(words))
+	return words
 }
 
 // addsReason reports whether the reaction to the second reason has more than the known text. It must
