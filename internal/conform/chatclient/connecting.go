@@ -97,7 +97,7 @@ func nobodyListens(t *conform.ClientT) {
 	t.StartProgramFixed()
 	t.StopListening()
 	from := whenSettled(t)
-	prompt := promptOf(t.Screen())
+	menu, prompt := t.Screen(), promptOf(t.Screen())
 	t.Note("The server is not running now.")
 	t.Choose("connect")
 	if t.ByHand() {
@@ -108,17 +108,29 @@ func nobodyListens(t *conform.ClientT) {
 	failed := t.Screen()[from:]
 	t.ListenAgain()
 	t.Note("Now the server is running.")
-	from = len(t.Screen())
-	switchMode(t, accept(t, us))
 	if t.ByHand() {
+		switchMode(t, accept(t, us))
 		return
 	}
-	t.Settled(from)
-	if own(failed, t.Screen()[from:]) == "" {
+	connects := func() reaction {
+		from := len(t.Screen())
+		switchMode(t, accept(t, us))
+		t.Settled(from)
+		return reaction{t.Screen()[from:], t.Screen()[from:]}
+	}
+	right := connects()
+	if own(failed, right.all) == "" {
+		right, _ = withoutOldRefusals(t, menu, reaction{failed, failed}, right, func() reaction {
+			t.StartProgram()
+			whenSettled(t)
+			return connects()
+		})
+	}
+	if own(failed, right.all) == "" {
 		t.Fail(conform.NotShown, "to show an error about the connection", "it showed the same without a server as with one")
 	}
 	// No failure: a program that connects by itself may have the error on its first screen too.
-	if own(failed, t.FirstMenu()+t.Screen()[from:]) == "" {
+	if own(failed, t.FirstMenu()+right.all) == "" {
 		t.Remark("without a server, it showed only what it had shown at its start; make sure that the user sees an error")
 	}
 }

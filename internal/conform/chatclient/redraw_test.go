@@ -29,8 +29,13 @@ def ask(command):
     log.append(said)
 while choice := input("> "):
     if choice == "1":
-        conn = socket.create_connection((sys.argv[2], sys.argv[3]))
-        ask("sync")
+        try:
+            conn = socket.create_connection((sys.argv[2], sys.argv[3]))
+            ask("sync")
+        except OSError:
+            log.append("No server." * (style != "hides a missing server"))
+        if style == "hides a missing server":
+            log.append("Connected.")
     elif choice == "3":
         ask("login " + input("Name: "))
     elif choice == "4":
@@ -47,12 +52,14 @@ func TestOldRefusalsMayStayOnTheScreen(t *testing.T) {
 		"ignores answers":      "client-login-refused",
 		"never recovers":       "client-login-refused",
 		"reads once":           "client-segments",
+
+		"hides a missing server": "client-nobody-listens",
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
 			opts := conform.Options{Programs: started(t, "python3", "-c", redrawing, style, "{host}", "{port}"), Step: 9, Seed: 1, Only: []string{want}}
 			if want == "" {
-				opts.Only = []string{"client-segments", "client-public-refused", "client-private-refused"}
+				opts.Only = []string{"client-nobody-listens", "client-segments", "client-public-refused", "client-private-refused"}
 			}
 			for _, r := range run(t, opts).Results {
 				if slices.Contains(opts.Only, r.Check.ID) && (r.Status == conform.Skipped || (r.Status == conform.Failed) != (want != "")) {
