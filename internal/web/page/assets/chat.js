@@ -138,6 +138,8 @@ export class Chat {
   gapNext = false;
   /** Called for each message that the user does not see. @type {(c: Conversation, m: Message) => void} */
   onunread = () => {};
+  /** Called when the user has seen the unread messages. @type {(c: Conversation) => void} */
+  onread = () => {};
   /** Called after each change. */
   onchange = () => {};
 
@@ -200,6 +202,7 @@ export class Chat {
     const c = this.conversation(this.current);
     if (!seen || c.unread === 0) return;
     c.unread = 0;
+    this.onread(c);
     this.onchange();
   }
 

@@ -54,6 +54,7 @@ export class Notifier {
       this.#limitWaiting();
       if (!this.#pausing) this.#round(firstPause);
     };
+    chat.onread = (c) => this.#waiting.delete(c);
     this.#draw();
   }
 
@@ -83,7 +84,7 @@ export class Notifier {
 
   /** @param {number} pause */
   #round(pause) {
-    const unread = inFront() ? [] : [...this.#waiting].filter(([c]) => c.unread > 0);
+    const unread = inFront() ? [] : [...this.#waiting];
     this.#waiting.clear();
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;

@@ -71,6 +71,14 @@ test("a mention takes no notification away from private messages", async () => {
   mock.timers.tick(60_000);
   assert.notEqual(tag, ours);
 
+  // A mention that the user has read meanwhile gets none, even if other messages are unread.
+  const room = { name: "", unread: 1 };
+  chat.onunread(room, { from: "eve", text: "alice, read this" });
+  chat.onread(room);
+  mock.timers.tick(60_000);
+  assert.doesNotMatch(body, /read this/);
+  chat.onunread(room, { from: "eve", text: "alice!" }); // begins a pause
+
   // A pause keeps no message in memory that the next round will not show.
   const flood = Array.from({ length: 5 }, (_, i) => {
     const m = { from: `eve${i}`, text: "psst" };
