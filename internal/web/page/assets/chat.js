@@ -483,9 +483,9 @@ export class Chat {
     this.#guess(this.#candidates);
   }
 
-  /** Removes all messages with an ID. The next ones do not continue them. */
+  /** Removes all sent messages, because the next ones do not continue them. One without an ID would hide that. */
   clearHistory() {
-    this.room.keep((m) => m.id === 0);
+    this.room.keep((m) => m.state !== "sent");
     this.room.firstNew = null;
     for (const m of this.room.messages) m.at = 0;
     this.room.complete = false;

@@ -144,13 +144,20 @@ export class Session {
     const from = chat.last;
     let last = from;
     // Only the newest messages would leave a hole behind those without an ID.
-    const first = chat.room.newest === 0 && !chat.room.messages.some((m) => m.state === "sent");
+    const shown = chat.room.messages.findLast((m) => m.state === "sent");
+    const first = chat.room.newest === 0 && !shown;
     for (let more = !first, blocks = 0; more; blocks++) {
       if (blocks === maxBlocks) {
         last = await this.#loadNewest(from, true);
         break;
       }
       const { line, block } = await this.#wire.request(`history since ${last}`);
+      // The server has had these for a long time, for example in a file that one start did not use.
+      if (chat.room.newest === 0 && shown && block[0]?.time && block[0].time <= shown.time) {
+        chat.gapNext = false;
+        last = await this.#loadNewest(0, true);
+        break;
+      }
       chat.gapNext &&= last === 0; // else the answer tells
       chat.gapNext ||= line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
       chat.addHistory(block, from);
@@ -193,7 +200,6 @@ export class Session {
       return 0;
     }
     const newest = block.at(-1)?.id ?? last;
-    if (missedMany) this.#chat.room.keep((m) => m.state !== "sent"); // also those without an ID
     if (missedMany || newest < last) this.#chat.clearHistory();
     this.#chat.room.complete = false; // there may be more than one block, even if the room was empty before
     this.#chat.addHistory(block, last || this.lastRead);

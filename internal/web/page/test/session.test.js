@@ -236,6 +236,20 @@ test("after a restart without history, missed messages continue the old ones", a
   assert.deepEqual(texts(), ["a", "b"]);
 });
 
+test("if the history returns after a restart without it, only its newest messages load", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  await greetAgain(["history 0 gap"]);
+  await socket.receive("history 0");
+  await socket.receive("history 0");
+  chat.setSeen(false);
+  await greetAgain(["history 1", line(1, "bob", "oldest")]);
+  await socket.receive("history 1", line(11, "bob", "a"));
+  assert.deepEqual(socket.sent, ["history 100"]);
+  assert.deepEqual(texts(), ["a"]);
+  assert.deepEqual(gaps(), [false]);
+  assert.ok(chat.unread <= 1);
+});
+
 test("after too many missed messages, none without an ID hides that older ones can load", async () => {
   await greet(["history 0"], { live: [line(0, "bob", "alone")] });
   await greetAgain(["history 1", line(1, "bob", "missed")]);
