@@ -16,7 +16,6 @@ slip, clients, places, lock = sys.argv[1], [], {}, threading.RLock()
 notices = ["Anonymous9 has joined\n"]
 class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, held, sent, is_bad = True, "", 0, False
-    times, is_blocked = (), False
     def send(self, line):
         self.held, self.sent = self.held + line + "\n" * (slip != "unended " + line.split()[0]), self.sent + 1
         if slip == "announce logins, pad errors" and line.split()[0].endswith("err"):
@@ -55,17 +54,10 @@ class Client(socketserver.StreamRequestHandler):
                 if slip == "replace the owner":
                     clients.remove(owner)
                 return "loginerr username already in use"
-            self.name, self.is_blocked = rest, False
+            self.name = rest
             for c in (c for c in clients if c != self and slip == "announce logins, pad errors"):
                 c.send(rest + " has logged in")
             return "loginok"
-        if command == "msg" and slip == "login ends the block":
-            self.times += (time.time(),)
-            self.is_blocked |= len(self.times) > 10 and self.times[-1] - self.times[-11] < 1
-            if self.is_blocked:
-                return "msgerr spam, blocked for 10 s"
-            if len(clients) == 1:
-                return "msgok 0"
         if command == "msg":
             to = [c for c in clients if c != self]
         elif command == "privmsg":
@@ -200,7 +192,6 @@ func TestSlips(t *testing.T) {
 		{"", "msg-answered", conform.DialectCourse, conform.Passed, ""}, // it refuses a message to nobody
 		{"", "privmsg-to-anonymous", conform.DialectCourse, conform.Remark, "given name"},
 		{"", "privmsg-to-anonymous", conform.DialectParley, conform.Failed, "given name"},
-		{"login ends the block", "spam-login-lifts-nothing", conform.DialectParley, conform.Failed, `alice got "msgok`},
 		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"},
 		{"keep the recipient", "privmsg-to-one-who-left", conform.DialectCourse, conform.Failed, "previous recipient"},
 		{"unended private msgok", "privmsg-delivered", conform.DialectCourse, conform.Failed, "newline"},

@@ -330,6 +330,7 @@ func spamBlockNotProlonged(t *conform.ServerT) {
 	if !t.Course() {
 		alice.Send(privmsg(t.Name("nobody"), t.Text("in private")))
 		answer(t, alice.Peer) // spam-counts-messages judges it
+		usual(t, alice.Peer, "help")
 		refusedToTheEnd(t, alice)
 		keepsTrying(t, alice)
 	}
@@ -449,17 +450,14 @@ func spamBlockIsForOne(t *conform.ServerT) {
 func spamLoginLiftsNothing(t *conform.ServerT) {
 	requireGuests(t)
 	alice := blocked(t, t.Connect)
-	if t.SpamBlock() >= conform.DefaultSpamBlock { // a shorter one may be over afterwards
-		t.Note("Alice waits for a second. Otherwise her next message would cause a new block.")
-		t.Pause(time.Second + conform.Gap)
-	}
+	outwaitBurst(t)
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
 	stillRefused(t, alice, "under another name")
-	t.Note("A change of mode does not end the block either.")
-	for _, command := range []string{"sync", "async"} {
+	t.Note("No other command ends the block either.")
+	for _, command := range []string{"login " + alice.Name, "login x" + alice.Name, "help", "users", "inbox", "sync", "async"} {
 		usual(t, alice.Peer, command)
-		stillRefused(t, alice, "after "+command)
+		stillRefused(t, alice, "still blocked")
 	}
 	t.Note("Bob sends half of his messages in sync mode. He logs in and changes his mode between the tenth and the eleventh.")
 	bob := t.Connect("bob")

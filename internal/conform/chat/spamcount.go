@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"fmt"
 	"iter"
 	"slices"
 	"strings"
@@ -38,7 +39,30 @@ func spamCountsMessages(t *conform.ServerT) {
 		}
 		alice.Expect(want)
 	}
+	spamBlocksBothKinds(t)
 	spamCountsDelivered(t)
+}
+
+// spamBlocksBothKinds causes a block with each kind of messages, and sends the other kind.
+func spamBlocksBothKinds(t *conform.ServerT) {
+	t.Note("Public messages block private ones too, and private messages block public ones.")
+	nobody := privmsg(t.Name("nobody"), "")
+	for i, kinds := range [][2]string{{"msg ", nobody}, {nobody, "msg "}} {
+		p, began := t.Login(fmt.Sprint("dave", i+1)), time.Now()
+		p.PassOver(isMessage)
+		got := ""
+		for range sendAll(t, p, slices.Repeat([]string{kinds[0] + t.Text("hi")}, rate+1)) {
+			got = answer(t, p)
+		}
+		if !refusal(t).Is(got) { // the machine is slow, or other parts have failed
+			continue
+		}
+		outwaitBurst(t)
+		p.Send(kinds[1] + t.Text("and this?"))
+		if got = answer(t, p); !refusal(t).Is(got) && time.Since(began) < t.SpamBlock() {
+			t.Fail(conform.WrongLine, refusal(t).Says, "%s got %s", p.Who, conform.Quote(got+"\n"))
+		}
+	}
 }
 
 // sendAll sends lines, and yields the index of each when its answer is due. If the server answers only

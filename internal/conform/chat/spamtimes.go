@@ -43,6 +43,15 @@ func letsAll(t *conform.ServerT, v voice, n int) {
 	}
 }
 
+// outwaitBurst waits until a burst no longer counts. Before that, a server that has ended
+// the block by mistake would begin a new one.
+func outwaitBurst(t *conform.ServerT) {
+	if t.SpamBlock() >= conform.DefaultSpamBlock { // a shorter one may be over afterwards
+		t.Note("The next message comes a second later, so that it cannot cause a new block.")
+		t.Pause(time.Second + conform.Gap)
+	}
+}
+
 func spamSecond(t *conform.ServerT) {
 	countsASecond(t, func(who string) voice {
 		p := chatter(t, who)
