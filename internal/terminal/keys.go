@@ -156,8 +156,10 @@ func (p presses) Read(b []byte) (int, error) {
 	}, b)
 }
 
-// Lines returns the lines of a text without the blank ones, which no server accepts.
+// Lines returns the lines of a text without the blank ones, which no server accepts. Control bytes
+// are blank too (P-4).
 func Lines(text string) []string {
 	lines := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(lineBreaks, r) })
-	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+	isBlank := func(r rune) bool { return r < ' ' || unicode.IsSpace(r) }
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimFunc(line, isBlank) == "" })
 }

@@ -123,3 +123,12 @@ func TestCtrlCAfterAPauseLeavesAPaste(t *testing.T) {
 		}
 	})
 }
+
+// A server would refuse such a line, and that would stop the rest of the paste.
+//
+// Rules: P-4
+func TestLinesOfOnlyControlBytesAreBlank(t *testing.T) {
+	if got := strings.Join(terminal.Lines("a\n\x1a\n \x00\a\n\x01b"), "|"); got != "a|\x01b" {
+		t.Errorf("got %q", got)
+	}
+}
