@@ -275,7 +275,8 @@ func (l *Log) forgetErased(ctx context.Context) error {
 	return err
 }
 
-// settleTime is how long a search waits for the disk.
+// settleTime is how long a search waits for the disk. Once a message has waited twice as long, no
+// search waits. A client that has closed would stay a member during all its searches (P-11).
 const settleTime = 250 * time.Millisecond
 
 // Search answers search from the messages up to newest (P-84). It appends the whole
@@ -313,6 +314,9 @@ func (l *Log) Search(ctx context.Context, dst, words []byte, newest int64, done 
 func (l *Log) await(ctx context.Context, newest int64) (queue []*batch, stored int64) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
+	if l.overdue(2*settleTime) > 0 {
+		cancel()
+	}
 	for {
 		l.mu.Lock()
 		queue, progress := l.queue, l.progress

@@ -314,6 +314,14 @@ func TestSearchWithAStuckDisk(t *testing.T) {
 		if got := search(m.all[0].id); got != out {
 			t.Errorf("up to the first: %q", got)
 		}
+		// Many short waits would keep a client that has closed a member (P-11).
+		began := time.Now()
+		for range 30 {
+			search(m.h.Newest())
+		}
+		if took := time.Since(began); took > time.Second/2 {
+			t.Errorf("further searches took %v", took)
+		}
 		unlock()
 		saved.Stored()
 		if got := search(m.h.Newest()); !strings.Contains(got, way) || !strings.Contains(got, out) {
