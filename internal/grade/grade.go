@@ -241,8 +241,9 @@ func (o *Options) tasks(class *Class) (all []task) {
 			case program.Run != "":
 				all = append(all, task{student.Name, part, program, g, wrong})
 			case wrong != nil:
-				g.Problem = wrong.Error()
-				fallthrough
+				g.Missing, g.Problem = true, wrong.Error()
+			case project.Of(part.Name).Build != "":
+				g.Missing, g.Problem = true, fmt.Sprintf("project.toml has a build but no run in [%s]", part.Name)
 			default:
 				g.Missing = true
 			}

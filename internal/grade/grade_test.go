@@ -402,6 +402,20 @@ func TestCSVHasOnlyText(t *testing.T) {
 	}
 }
 
+// The student has a program, so the teacher must look before it counts as 0 points.
+func TestBuildWithoutRunHasNoGrade(t *testing.T) {
+	opts, _ := options(t)
+	submit(t, opts.Folder+"/alice", "project.toml", runs+"[sum-client]\nbuild = 'make'\n")
+	submit(t, opts.Folder+"/bob", "project.toml", "[sum-client]\nrun = 'report.json'\n") // so that the part counts
+	class, err := grade.Run(t.Context(), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(class.Students[0].Remarks(), "; "); !strings.Contains(got, "no run in [sum-client]") {
+		t.Errorf("the remarks are %q", got)
+	}
+}
+
 // Archives from Windows have such names. The teacher must learn which one to change.
 func TestNamesThatAreNotUTF8(t *testing.T) {
 	if runtime.GOOS != "linux" {
