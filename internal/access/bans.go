@@ -169,5 +169,12 @@ func (all Bans) Save(file string) error {
 	if err := errors.Join(out.Encode(all), f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	return os.Rename(f.Name(), file)
+	if err := os.Rename(f.Name(), file); err != nil {
+		return err
+	}
+	// Otherwise a power failure could undo the rename. Windows cannot flush a folder, and the bans hold anyway.
+	if folder, err := os.Open(filepath.Dir(file)); err == nil {
+		_ = errors.Join(folder.Sync(), folder.Close())
+	}
+	return nil
 }
