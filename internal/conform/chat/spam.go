@@ -330,7 +330,7 @@ func spamBlockNotProlonged(t *conform.ServerT) {
 	if !t.Course() {
 		alice.Send(privmsg(t.Name("nobody"), t.Text("in private")))
 		answer(t, alice.Peer) // spam-counts-messages judges it
-		usual(t, alice.Peer, "help")
+		between(t, alice.Peer, "help")
 		refusedToTheEnd(t, alice)
 		keepsTrying(t, alice)
 	}
@@ -456,7 +456,7 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	stillRefused(t, alice, "under another name")
 	t.Note("No other command ends the block either.")
 	for _, command := range []string{"login " + alice.Name, "login x" + alice.Name, "help", "users", "inbox", "sync", "async"} {
-		usual(t, alice.Peer, command)
+		between(t, alice.Peer, command)
 		stillRefused(t, alice, "still blocked")
 	}
 	t.Note("Bob sends half of his messages in sync mode. He logs in and changes his mode between the tenth and the eleventh.")

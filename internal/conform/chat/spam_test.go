@@ -55,6 +55,8 @@ class Client(socketserver.StreamRequestHandler):
             self.ends = {}
         if slip == event + " prolongs the block":
             self.ends = {kind: time.time() + 10 for kind, end in self.ends.items() if end > time.time()}
+        if slip == "wordy" and event in ("a refused login", "users"):
+            return "cmderr command not supported\nTry again."
         if event == "a refused login":
             return "loginerr username already in use"
         if command == "login":
@@ -78,6 +80,7 @@ func TestBlockOutlastsEverything(t *testing.T) {
 	for _, c := range []struct{ slip, id string }{
 		{"", "spam-login-lifts-nothing"},
 		{"", "spam-counts-messages"},
+		{"wordy", "spam-login-lifts-nothing"}, // other checks cover that
 		{"a login ends the block", "spam-login-lifts-nothing"},
 		{"a second login ends the block", "spam-login-lifts-nothing"},
 		{"a refused login ends the block", "spam-login-lifts-nothing"},
@@ -89,7 +92,7 @@ func TestBlockOutlastsEverything(t *testing.T) {
 		t.Run(c.slip+" "+c.id, func(t *testing.T) {
 			t.Parallel()
 			r := runAlone(t, c.id, conform.Options{Address: startScript(t, leaky, c.slip), Dialect: conform.DialectParley, SpamBlock: conform.DefaultSpamBlock})
-			if r.Status == conform.Skipped || (r.Status == conform.Failed) != (c.slip != "") {
+			if r.Status == conform.Skipped || (r.Status == conform.Failed) != strings.Contains(c.slip, "block") {
 				t.Errorf("%s: %s", r.Status, r.Message)
 			}
 		})

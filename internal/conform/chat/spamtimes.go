@@ -2,6 +2,7 @@ package chat
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"parley/internal/conform"
@@ -50,6 +51,14 @@ func outwaitBurst(t *conform.ServerT) {
 		t.Note("The next message comes a second later, so that it cannot cause a new block.")
 		t.Pause(time.Second + conform.Gap)
 	}
+}
+
+// between sends a command between two messages. Other checks judge its answer, which may have too
+// many lines. So p then passes over all but the answers to messages.
+func between(t *conform.ServerT, p *conform.Peer, command string) {
+	p.PassOver(isMessage)
+	usual(t, p, command)
+	p.PassOver(func(line string) bool { return !isMessageError(line) && !strings.HasPrefix(line, "msgok") })
 }
 
 func spamSecond(t *conform.ServerT) {
