@@ -22,6 +22,8 @@ def ask(command):
         return
     if style == "ignores answers":
         said = "Done."
+    if style == "gives no reason" and said in ("Taken.", "Invalid."):
+        said = "Refused."
     if style == "never recovers" and said == "Done." and log:
         said = log[-1]
     if style == "shows the last error" and said in ("Done.", "Sent."):
@@ -67,5 +69,15 @@ func TestOldRefusalsMayStayOnTheScreen(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestMissingReasonInALogFailsOneCheck(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{Programs: started(t, "python3", "-c", redrawing, "gives no reason", "{host}", "{port}"), Step: 9, Seed: 1, Only: []string{"client-segments"}}
+	for _, r := range run(t, opts).Results {
+		if r.Status == conform.Skipped || (r.Status == conform.Failed) != (r.Check.ID == "client-login-refused") {
+			t.Error(describe(r))
+		}
 	}
 }

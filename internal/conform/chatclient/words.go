@@ -82,11 +82,7 @@ func showsReasons(t *conform.ClientT, start func() *conform.Peer, request func(*
 		}
 	}
 	if inOwnWords[0] {
-		words := judgeWords(t, menu, shown, right, again)
-		if stays {
-			words += staying
-		}
-		t.Learn(words)
+		judgeWords(t, menu, shown, right, again, stays)
 	}
 }
 
@@ -123,8 +119,8 @@ func noteFalseAlarm(t *conform.ClientT, shown, accepted, afterRefusal string) {
 
 // judgeWords judges a program that shows refusals in its own words. again is its reaction to
 // the first refusal when that comes again. A program that reads only a part of an answer shows
-// another part then. judgeWords returns the words for the first refusal.
-func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction) string {
+// another part then. stays tells whether it shows old refusals again.
+func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, again reaction, stays bool) {
 	first, last := refused[0], refused[len(refused)-1]
 	usual := menu + right.all // the menu may show the state, which only a success changes
 	bare := without(user(t), t.FirstMenu(), menu)
@@ -144,13 +140,14 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 	if !repeats {
 		t.Fail(conform.NotShown, "to show the whole reason each time", "it showed %s, but not when the same answer came again", conform.Quote(words))
 	}
-	t.Learn(words)
+	if t.Learn(words); stays {
+		t.Learn(words + staying)
+	}
 	if isLogin && own(first.all, last.all) == "" && !addsReason(t, last.after, usual+first.all) {
 		t.Overlook(conform.Habit{Says: "the missing reasons of refusals"})
 		t.Fail(conform.NotShown, "to show the reason", "it showed %s, whatever the reason was", conform.Quote(words))
 	}
 	t.Remark("it shows reasons in its own words, such as %s", conform.Quote(words))
-	return words
 }
 
 // addsReason reports whether the reaction to the second reason has more than the known text. It must
