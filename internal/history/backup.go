@@ -138,11 +138,11 @@ func replaceable(name string) error {
 // parts are the endings of SQLite's names for the files of one database.
 var parts = []string{"", "-wal", "-shm", "-journal"}
 
-// ownerOf returns the database for which SQLite reserves a name, or "".
+// ownerOf returns the database for which SQLite reserves a name, or "". Only its log shows that a file is one.
 func ownerOf(name string) string {
 	for _, part := range parts[1:] {
 		whole, ok := strings.CutSuffix(name, part)
-		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() {
+		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && hasLog(whole) {
 			return whole
 		}
 	}

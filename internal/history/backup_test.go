@@ -232,6 +232,10 @@ func TestRestoreSparesThePartsOfAHistory(t *testing.T) {
 			t.Errorf("%s: got %v", part, err)
 		}
 	}
+	program := filepath.Join(t.TempDir(), "parley")
+	must(t, os.WriteFile(program, nil, 0o600))
+	_, err := history.Restore(t.Context(), program+"-journal", backup, noon)
+	must(t, err)
 }
 
 // A server that is killed during a backup begins another at its next start, again and again.
