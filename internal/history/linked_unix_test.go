@@ -4,6 +4,7 @@ package history_test
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"parley/internal/history"
@@ -27,5 +28,16 @@ func TestMovedFileLeavesALink(t *testing.T) {
 	m.h.Close(t.Context())
 	if head, _ := open(t, history.Options{File: file}).page(proto.Page{N: 100}); head != "history 1" {
 		t.Errorf("the moved file has %s", head)
+	}
+}
+
+// The system follows a link before it goes up. As text, the name would be that of another history.
+func TestParentOfALinkedFolder(t *testing.T) {
+	meant, other := stored(t, "one", "two"), stored(t, "other")
+	inner, link := filepath.Join(filepath.Dir(meant), "inner"), filepath.Join(filepath.Dir(other), "current")
+	must(t, os.Mkdir(inner, 0o700))
+	must(t, os.Symlink(inner, link))
+	if got := exported(t, link+"/../"+filepath.Base(meant)); len(got) != 2 {
+		t.Errorf("got %v", got)
 	}
 }

@@ -176,11 +176,14 @@ func mayBeServedElsewhere(name string) bool {
 
 // realName is the name of a file without links.
 func realName(name string) (string, error) {
-	name, err := filepath.Abs(name)
+	name, err := filepath.EvalSymlinks(name) // first, because Abs would drop a link that .. follows
+	if err == nil {
+		name, err = filepath.Abs(name)
+	}
 	if err != nil {
 		return "", err
 	}
-	return filepath.EvalSymlinks(name)
+	return filepath.EvalSymlinks(name) // the current folder may have links too
 }
 
 // adviseWriter says what to do if a file could not be opened for lack of the permission to write.
