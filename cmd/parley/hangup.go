@@ -11,16 +11,21 @@ import (
 // closingTime is how long a terminal may still exist after its shell has sent SIGHUP.
 const closingTime = time.Second
 
+// outlivingTime is how often a server looks for its terminal. If it finds none twice, the shell
+// has left the server running, and a later SIGHUP is not the terminal's.
+const outlivingTime = 5 * time.Second
+
 // hangups tells the two meanings of SIGHUP from each other: an operator asks for a reload, or the
 // terminal was closed (P-73).
 type hangups struct {
 	signals  chan os.Signal
 	attached bool // to a terminal, and not under nohup(1)
+	hasTTY   func() bool
 }
 
 // catchHangups takes SIGHUP away from main, where it ends every command.
 func catchHangups() hangups {
-	h := hangups{make(chan os.Signal, 1), !signal.Ignored(syscall.SIGHUP) && hasTerminal()}
+	h := hangups{make(chan os.Signal, 1), !signal.Ignored(syscall.SIGHUP) && hasTerminal(), hasTerminal}
 	signal.Ignore(syscall.SIGHUP)
 	signal.Notify(h.signals, syscall.SIGHUP)
 	return h
@@ -39,7 +44,12 @@ func (h hangups) watch(ctx context.Context, reload func()) context.Context {
 
 func (h hangups) wait(ctx context.Context, reload func()) {
 	var again <-chan time.Time
+	look, wasGone := time.NewTicker(outlivingTime), false
+	defer look.Stop()
 	for {
+		if !h.attached {
+			look.Stop()
+		}
 		select {
 		case <-ctx.Done():
 			return
@@ -47,8 +57,12 @@ func (h hangups) wait(ctx context.Context, reload func()) {
 			reload()
 			again = time.After(closingTime)
 		case <-again:
+		case <-look.C:
+			isGone := !h.hasTTY()
+			h.attached, wasGone = h.attached && (!wasGone || !isGone), isGone
+			continue
 		}
-		if h.attached && !hasTerminal() {
+		if h.attached && !h.hasTTY() {
 			return
 		}
 	}

@@ -25,6 +25,7 @@ it becomes BACKUP` + history.Old + `. parley serve --history-backup does the sam
 				return usagef("--to is missing; name the file for the copy")
 			}
 			terminal.NotifySuspend(make(chan os.Signal, 1)) // suspended, it would make the -wal file grow
+			resolveParents(&to)
 			n, err := history.Backup(cmd.Context(), args[0], to)
 			if err == nil {
 				_, err = fmt.Fprintf(w.out, "Wrote and checked %s. Messages: %d.\n", to, n)

@@ -6,8 +6,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
+	"time"
 )
+
+// echoTime is how long the same signal may come again. timeout(1) sends it to its child, and then to its group.
+const echoTime = 250 * time.Millisecond
 
 func main() {
 	// The first signal stops the command in order, the second one at once. nohup(1) makes
@@ -17,7 +22,7 @@ func main() {
 		ends = append(ends, syscall.SIGHUP)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), ends...)
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, func() { time.AfterFunc(echoTime, stop) })
 	resolveFolder()
 	os.Exit(run(ctx, os.Args[1:], world{
 		in: os.Stdin, out: os.Stdout, err: os.Stderr, environ: os.Environ(),
@@ -29,5 +34,19 @@ func main() {
 func resolveFolder() {
 	if folder, err := filepath.EvalSymlinks(os.Getenv("PWD")); err == nil && filepath.IsAbs(folder) {
 		_ = os.Setenv("PWD", folder) // fails only for an invalid name
+	}
+}
+
+// resolveParents removes each .. behind a link from paths. The system follows the link first, while
+// [filepath.Dir] and [filepath.Join] would drop both.
+func resolveParents(paths ...*string) {
+	for _, path := range paths {
+		end := strings.LastIndex(filepath.ToSlash(*path)+"/", "/../") + len("/..")
+		if end < len("/..") {
+			continue
+		}
+		if folder, err := filepath.EvalSymlinks((*path)[:end]); err == nil {
+			*path = filepath.Join(folder, (*path)[end:])
+		}
 	}
 }

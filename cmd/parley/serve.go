@@ -261,6 +261,7 @@ func (f *serveFlags) read(environ []string) error {
 	}
 	f.opts.MaxLine, f.opts.InboxBytes, f.opts.OutboxLimit = int(f.maxLine), int(f.inboxBytes), int(f.outboxLimit)
 	f.opts.MemoryLimit = int(f.memoryLimit)
+	resolveParents(&f.opts.HistoryBackup, &f.opts.Bans, &f.opts.Downloads, &f.opts.ACME.Cache, &f.control, &f.addrFile)
 	if f.settings.flags.Changed("web") {
 		f.opts.Web = f.web
 	}

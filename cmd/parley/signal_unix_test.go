@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/conform/drive"
@@ -121,5 +123,60 @@ func TestReloadOfAPipe(t *testing.T) {
 	reply, err := control.Ask(t.Context(), socket, control.Request{Command: "reload"})
 	if err != nil || !strings.Contains(reply.Error, "is a pipe") {
 		t.Errorf("got %q and applied %v (%v), want a refusal", reply.Error, reply.Applied, err)
+	}
+}
+
+// timeout(1) sends its signal to the server, and then to its group.
+//
+// Rules: P-73
+func TestDoubledSignalIsOne(t *testing.T) {
+	server, address := startServerWith(t, func(*exec.Cmd) {})
+	conn, err := net.Dial("tcp", address) // the stop waits for it (P-15)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprintln(conn, "help")
+	answers := bufio.NewScanner(conn)
+	answers.Scan()
+	began := time.Now()
+	server.Process.Signal(syscall.SIGTERM)
+	answers.Scan() // EOF
+	server.Process.Signal(syscall.SIGTERM)
+	isSoon := time.Since(began) < echoTime/2
+	if err := server.Wait(); err != nil && isSoon {
+		t.Errorf("the server ended with %v, want exit code 0", err)
+	}
+}
+
+// After `parley serve &` and `exit`, the terminal is gone without a SIGHUP.
+//
+// Rules: P-73
+func TestServerThatOutlivesItsTerminalReloads(t *testing.T) {
+	for wait, stops := range map[time.Duration]bool{closingTime: true, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			h := hangups{make(chan os.Signal), true, func() bool { return false }}
+			running := h.watch(t.Context(), func() {})
+			<-time.After(wait)
+			h.signals <- syscall.SIGHUP
+			<-time.After(time.Minute)
+			if (running.Err() != nil) != stops {
+				t.Errorf("SIGHUP after %v: %v", wait, running.Err())
+			}
+		})
+	}
+}
+
+// The system follows a link before it goes up, so the files of a server must lie there too.
+func TestPathsThroughALink(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.MkdirAll("releases/v1", 0o700), os.Mkdir("releases/state", 0o700), os.Symlink("releases/v1", "current")); err != nil {
+		t.Fatal(err)
+	}
+	server, _ := startServerWith(t, func(*exec.Cmd) {}, "--control", "current/../state/s", "--history", "current/../state/h.db")
+	defer server.Wait()
+	defer server.Process.Kill()
+	if _, err := control.Ask(t.Context(), "releases/state/s", control.Request{Command: "reload"}); err != nil {
+		t.Error(err)
 	}
 }

@@ -73,7 +73,7 @@ func Numbers() []Number {
 				"On Linux's loopback, buffers hold all that waits for the late reader. So that check misses blocking and partial writes.",
 		},
 		{"P-72", []string{"64"}, nil, operator},
-		{"P-73", []string{"0", "6 s"}, nil, "A check would have to stop a server that others may use. The server's tests cover it."},
+		{"P-73", []string{"0", "6 s", "0.25 s"}, nil, "A check would have to stop a server that others may use. The server's tests cover it."},
 		{"P-74", []string{"1008"}, nil, "A check would have to fill the memory of a server that others may use. The server's tests cover it."},
 		{"P-75", []string{"403", "200 characters"}, nil, operator},
 		{"P-76", []string{"10 s", "128 bytes"}, nil, operator},
