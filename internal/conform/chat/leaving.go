@@ -163,6 +163,25 @@ func takes(t *conform.ServerT, p *conform.Peer, name string, within time.Duratio
 		within, conform.Quote(got+"\n"))
 }
 
+// mayTake is [takes] where other checks cover a name that stays taken.
+func mayTake(t *conform.ServerT, p *conform.Peer, name string) bool {
+	p.PassOver(isMessage)
+	return t.Manages(func() { takes(t, p, name, afterLeaving(t)) })
+}
+
+// freesItsName checks the name of a client that the server has disconnected (P-11).
+func freesItsName(t *conform.ServerT, gone *conform.Peer) {
+	heir := t.Connect(gone.Who + "heir")
+	if gone.Close(); !mayTake(t, heir, gone.Name) {
+		t.Note("For comparison, a client leaves by itself.")
+		other := t.Login(gone.Who + "other")
+		if other.Close(); mayTake(t, heir, other.Name) {
+			t.FailBecause("a client that the server disconnects keeps its name", conform.WrongLine, conform.Quote("loginok\n"), "the name of %s stayed taken", gone.Who)
+		}
+	}
+	heir.Leave()
+}
+
 func halfClose(t *conform.ServerT) {
 	peers := room(t, "alice", "bob")
 	alice, bob := peers[0], peers[1]

@@ -117,6 +117,7 @@ func overflow(t *conform.ServerT, alice *conform.Peer, kind string, attempt int,
 			if !slices.Contains(namesAsked(alice), reader.Name) {
 				gone := time.Now()
 				arrived, how := readsToTheEnd(t, reader)
+				freesItsName(t, reader)
 				return published, published - arrived, gone.Sub(began[min(arrived/round, len(began)-1)]), how
 			}
 		}
@@ -195,6 +196,7 @@ func writeTimeout(t *conform.ServerT) {
 			t.Fail(conform.Closed, expected, "it was gone after %v", took.Round(100*time.Millisecond))
 		}
 		readsToTheEnd(t, reader)
+		freesItsName(t, reader)
 		return
 	}
 	t.Fail(conform.WrongLine, expected, "it is still there")

@@ -459,6 +459,11 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 		between(t, alice.Peer, command)
 		stillRefused(t, alice, "still blocked")
 	}
+	t.Note("Alice leaves. A new client with her name is not blocked.")
+	alice.Close()
+	if heir := t.Connect("heir"); mayTake(t, heir, "x"+alice.Name) {
+		lets(t, inPublic(heir), "it was not me")
+	}
 	t.Note("Bob sends half of his messages in sync mode. He logs in and changes his mode between the tenth and the eleventh.")
 	bob := t.Connect("bob")
 	bob.PassOver(isMessage)

@@ -30,13 +30,16 @@ func TestOnlyMessagesAreSpam(t *testing.T) {
 // leaky has a spam filter with the slip that its argument names. It forgets no time when a block ends early.
 const leaky = `
 import math, socketserver, sys, time
-slip, names = sys.argv[1], set()
+slip, names, blocks = sys.argv[1], set(), {}
 class Client(socketserver.StreamRequestHandler):
     disable_nagle_algorithm, name = True, ""
     def handle(self):
         self.times, self.ends = [], {}
         for line in self.rfile:
             self.wfile.write(self.answer(*line.decode().split()).encode() + b"\n")
+    def finish(self):
+        names.discard(self.name)
+        blocks[self.name] = self.ends
     def refusal(self, command):
         now = time.time()
         if now >= self.ends.get(command, 0):
@@ -62,9 +65,15 @@ class Client(socketserver.StreamRequestHandler):
         if command == "login":
             names.add(name := rest[0])
             self.name = name
+            if slip == "the name keeps the block":
+                self.ends = blocks.get(name, self.ends)
             return "loginok"
         if command == "privmsg" and rest and not self.name:
             return "msgerr unauthorized"
+        if command == "privmsg" and len(rest) == 1:
+            is_blocked = self.ends.get(command, 0) > time.time()
+            asks = slip == "no text counts for a block" and not is_blocked or slip == "a block refuses no text" and is_blocked
+            return asks and self.refusal(command) or "cmderr command not supported"
         if command in ("msg", "privmsg") and rest:
             return self.refusal(command) or ("msgok 1" if command == "msg" or rest[0] in names else "msgerr incorrect recipient")
         return {"sync": "modeok", "async": "modeok", "inbox": "inbox 0"}.get(command, "cmderr command not supported")
@@ -87,6 +96,9 @@ func TestBlockOutlastsEverything(t *testing.T) {
 		{"inbox ends the block", "spam-login-lifts-nothing"},
 		{"msg blocks only itself", "spam-counts-messages"},
 		{"privmsg blocks only itself", "spam-counts-messages"},
+		{"no text counts for a block", "spam-counts-messages"},
+		{"a block refuses no text", "spam-counts-messages"},
+		{"the name keeps the block", "spam-login-lifts-nothing"},
 		{"help prolongs the block", "spam-block-not-prolonged"},
 	} {
 		t.Run(c.slip+" "+c.id, func(t *testing.T) {

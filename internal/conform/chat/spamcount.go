@@ -27,6 +27,7 @@ func spamCountsMessages(t *conform.ServerT) {
 	}
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
+	usual(t, alice, "privmsg "+nobody)
 	t.Note("Five private messages to unknown recipients and five public ones count. The next message is the eleventh.")
 	lines := slices.Repeat([]string{privmsg(nobody, t.Text("hi")), "msg " + t.Text("hi")}, rate/2+1)
 	began := time.Now()
@@ -61,6 +62,11 @@ func spamBlocksBothKinds(t *conform.ServerT) {
 		p.Send(kinds[1] + t.Text("and this?"))
 		if got = answer(t, p); !refusal(t).Is(got) && time.Since(began) < t.SpamBlock() {
 			t.Fail(conform.WrongLine, refusal(t).Says, "%s got %s", p.Who, conform.Quote(got+"\n"))
+		}
+		for _, line := range []string{"msg", strings.TrimSpace(nobody)} {
+			if got = usual(t, p, line); refusal(t).Is(got) {
+				t.Fail(conform.WrongLine, "no refusal for spam, because a line without a text is no message", "%s got %s", p.Who, conform.Quote(got+"\n"))
+			}
 		}
 	}
 }
