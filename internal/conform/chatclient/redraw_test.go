@@ -15,9 +15,11 @@ words = {"in use": "Taken.", "format": "Invalid.", "recipient": "Not here.", " s
 def ask(command):
     conn.sendall(command.encode() + b"\n")
     line = conn.recv(99)
-    while style != "reads once" and line[-1:] != b"\n":
+    while not style.startswith("reads once") and line[-1:] != b"\n":
         line += conn.recv(1)
     said = next((said for end, said in words.items() if line.decode().strip().endswith(end)), "Unexpected.")
+    if style == "reads once and guesses" and said == "Unexpected.":
+        said = "Taken."
     if command == "sync":
         return
     if style == "ignores answers":
@@ -56,6 +58,7 @@ func TestOldRefusalsMayStayOnTheScreen(t *testing.T) {
 		"reads once":           "client-segments",
 
 		"hides a missing server": "client-nobody-listens",
+		"reads once and guesses": "client-segments",
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()

@@ -271,15 +271,21 @@ func inStep(t *conform.ClientT, p *conform.Peer) {
 	asksToLogIn(t, p)
 	p.Send("loginerr " + taken)
 	t.Shows(from, refusal(t))
-	if refusal(t) == taken || strings.HasSuffix(t.Learned(refusedID), staying) || t.ByHand() {
+	if refusal(t) == taken || t.ByHand() {
 		return
 	}
 	// Its own words may be the same for any answer but “loginok”.
 	shown := react(t, p, func() { asksToLogIn(t, p) }, "loginok").after
-	if own(shown, strings.TrimSuffix(t.Screen(), shown)) == "" { // out of step, it can react before our answer
+	before, old := strings.TrimSuffix(t.Screen(), shown), 0
+	switch stays, isNew := strings.HasSuffix(t.Learned(refusedID), staying), own(shown, before) != ""; {
+	case stays && isNew:
+		return
+	case stays: // its log must not get one more
+		old = strings.Count(before[from:], refusal(t))
+	case !isNew: // out of step, it can react before our answer
 		shown += t.SinceTyped()
 	}
-	if strings.Contains(shown, refusal(t)) {
+	if strings.Count(shown, refusal(t)) > old {
 		t.Fail(conform.NotShown, "to show that the login was accepted", "after “loginok” it showed %s, as after a refusal", conform.Quote(refusal(t)))
 	}
 }
