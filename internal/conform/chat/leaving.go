@@ -175,7 +175,7 @@ func freesItsName(t *conform.ServerT, gone *conform.Peer) {
 	if gone.Close(); !mayTake(t, heir, gone.Name) {
 		t.Note("For comparison, a client leaves by itself.")
 		other := t.Login(gone.Who + "other")
-		if other.Close(); mayTake(t, heir, other.Name) {
+		if other.Close(); mayTake(t, heir, other.Name) && !mayTake(t, heir, gone.Name) { // it may free names only now and then
 			t.FailBecause("a client that the server disconnects keeps its name", conform.WrongLine, conform.Quote("loginok\n"), "the name of %s stayed taken", gone.Who)
 		}
 	}

@@ -459,11 +459,6 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 		between(t, alice.Peer, command)
 		stillRefused(t, alice, "still blocked")
 	}
-	t.Note("Alice leaves. A new client with her name is not blocked.")
-	alice.Close()
-	if heir := t.Connect("heir"); mayTake(t, heir, "x"+alice.Name) {
-		lets(t, inPublic(heir), "it was not me")
-	}
 	t.Note("Bob sends half of his messages in sync mode. He logs in and changes his mode between the tenth and the eleventh.")
 	bob := t.Connect("bob")
 	bob.PassOver(isMessage)
@@ -478,4 +473,12 @@ func spamLoginLiftsNothing(t *conform.ServerT) {
 	bob.ExpectLine("loginok")
 	usual(t, bob, "async")
 	refusesOneMore(t, bob, began)
+	t.Note("Alice leaves. A new client with her name is not blocked.")
+	alice.Close()
+	if heir := t.Connect("heir"); mayTake(t, heir, "x"+alice.Name) {
+		// Nobody gets it: other checks cover a write to a client that has left.
+		if got := usual(t, heir, privmsg(t.Name("nobody"), t.Text("it was not me"))); refusal(t).Is(got) {
+			t.Fail(conform.WrongLine, "no block for a new connection", "heir got %s", conform.Quote(got+"\n"))
+		}
+	}
 }

@@ -70,7 +70,7 @@ class Client(socketserver.StreamRequestHandler):
             return "loginok"
         if command == "privmsg" and rest and not self.name:
             return "msgerr unauthorized"
-        if command == "privmsg" and len(rest) == 1:
+        if command == "privmsg" and len(rest) == 1 and slip != "empty texts":
             is_blocked = self.ends.get(command, 0) > time.time()
             asks = slip == "no text counts for a block" and not is_blocked or slip == "a block refuses no text" and is_blocked
             return asks and self.refusal(command) or "cmderr command not supported"
@@ -89,7 +89,8 @@ func TestBlockOutlastsEverything(t *testing.T) {
 	for _, c := range []struct{ slip, id string }{
 		{"", "spam-login-lifts-nothing"},
 		{"", "spam-counts-messages"},
-		{"wordy", "spam-login-lifts-nothing"}, // other checks cover that
+		{"empty texts", "spam-counts-messages"}, // privmsg-incomplete covers that
+		{"wordy", "spam-login-lifts-nothing"},   // other checks cover that
 		{"a login ends the block", "spam-login-lifts-nothing"},
 		{"a second login ends the block", "spam-login-lifts-nothing"},
 		{"a refused login ends the block", "spam-login-lifts-nothing"},

@@ -27,7 +27,12 @@ func spamCountsMessages(t *conform.ServerT) {
 	}
 	alice.Send("login " + alice.Name)
 	alice.ExpectLine("loginok")
-	usual(t, alice, "privmsg "+nobody)
+	textless := []string{"msg", "privmsg " + nobody}
+	if !strings.HasPrefix(usual(t, alice, textless[1]), "cmderr") {
+		t.Note("The server may take that for a message, which privmsg-incomplete covers. After a second it no longer counts.")
+		textless = textless[:1]
+		t.Pause(time.Second + conform.Gap)
+	}
 	t.Note("Five private messages to unknown recipients and five public ones count. The next message is the eleventh.")
 	lines := slices.Repeat([]string{privmsg(nobody, t.Text("hi")), "msg " + t.Text("hi")}, rate/2+1)
 	began := time.Now()
@@ -40,12 +45,13 @@ func spamCountsMessages(t *conform.ServerT) {
 		}
 		alice.Expect(want)
 	}
-	spamBlocksBothKinds(t)
+	spamBlocksBothKinds(t, textless)
 	spamCountsDelivered(t)
 }
 
-// spamBlocksBothKinds causes a block with each kind of messages, and sends the other kind.
-func spamBlocksBothKinds(t *conform.ServerT) {
+// spamBlocksBothKinds causes a block with each kind of messages, and sends the other kind. The block
+// must not apply to textless lines.
+func spamBlocksBothKinds(t *conform.ServerT, textless []string) {
 	t.Note("Public messages block private ones too, and private messages block public ones.")
 	nobody := privmsg(t.Name("nobody"), "")
 	for i, kinds := range [][2]string{{"msg ", nobody}, {nobody, "msg "}} {
@@ -63,7 +69,7 @@ func spamBlocksBothKinds(t *conform.ServerT) {
 		if got = answer(t, p); !refusal(t).Is(got) && time.Since(began) < t.SpamBlock() {
 			t.Fail(conform.WrongLine, refusal(t).Says, "%s got %s", p.Who, conform.Quote(got+"\n"))
 		}
-		for _, line := range []string{"msg", strings.TrimSpace(nobody)} {
+		for _, line := range textless {
 			if got = usual(t, p, line); refusal(t).Is(got) {
 				t.Fail(conform.WrongLine, "no refusal for spam, because a line without a text is no message", "%s got %s", p.Who, conform.Quote(got+"\n"))
 			}
