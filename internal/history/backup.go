@@ -138,15 +138,27 @@ func replaceable(name string) error {
 // parts are the endings of SQLite's names for the files of one database.
 var parts = []string{"", "-wal", "-shm", "-journal"}
 
-// ownerOf returns the database for which SQLite reserves a name, or "". Only its log shows that a file is one.
+// ownerOf returns the database for which SQLite reserves a name, or "".
 func ownerOf(name string) string {
 	for _, part := range parts[1:] {
 		whole, ok := strings.CutSuffix(name, part)
-		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && hasLog(whole) {
+		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && (hasLog(whole) || isDatabase(whole)) {
 			return whole
 		}
 	}
 	return ""
+}
+
+// isDatabase reports whether a regular file begins like one of SQLite.
+func isDatabase(name string) bool {
+	file, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	start := make([]byte, len(sqliteMagic))
+	_, err = file.ReadAt(start, 0)
+	return err == nil && string(start) == sqliteMagic
 }
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that

@@ -232,6 +232,9 @@ func TestRestoreSparesThePartsOfAHistory(t *testing.T) {
 			t.Errorf("%s: got %v", part, err)
 		}
 	}
+	if _, err := history.Restore(t.Context(), backup+"-wal", file, noon); err == nil {
+		t.Error("restored as the log of a history that no server uses")
+	}
 	program := filepath.Join(t.TempDir(), "parley")
 	must(t, os.WriteFile(program, nil, 0o600))
 	_, err := history.Restore(t.Context(), program+"-journal", backup, noon)

@@ -176,6 +176,9 @@ func mayBeServedElsewhere(name string) bool {
 
 // realName is the name of a file without links.
 func realName(name string) (string, error) {
+	if runtime.GOOS == "windows" { // it resolves .. as text
+		name = filepath.Clean(name)
+	}
 	name, err := filepath.EvalSymlinks(name) // first, because Abs would drop a link that .. follows
 	if err == nil {
 		name, err = filepath.Abs(name)
