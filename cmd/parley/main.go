@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -42,10 +43,11 @@ func resolveFolder() {
 func resolveParents(paths ...*string) {
 	for _, path := range paths {
 		end := strings.LastIndex(filepath.ToSlash(*path)+"/", "/../") + len("/..")
-		if end < len("/..") {
+		if end < len("/..") || runtime.GOOS == "windows" { // it drops both too
 			continue
 		}
-		if folder, err := filepath.EvalSymlinks((*path)[:end]); err == nil {
+		asText, _ := filepath.EvalSymlinks(filepath.Clean((*path)[:end])) // if that is the same, other links may still change later
+		if folder, err := filepath.EvalSymlinks((*path)[:end]); err == nil && folder != asText {
 			*path = filepath.Join(folder, (*path)[end:])
 		}
 	}

@@ -170,8 +170,12 @@ func TestServerThatOutlivesItsTerminalReloads(t *testing.T) {
 // The system follows a link before it goes up, so the files of a server must lie there too.
 func TestPathsThroughALink(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := errors.Join(os.MkdirAll("releases/v1", 0o700), os.Mkdir("releases/state", 0o700), os.Symlink("releases/v1", "current")); err != nil {
+	if err := errors.Join(os.MkdirAll("releases/v1/bin", 0o700), os.Mkdir("releases/state", 0o700), os.Symlink("releases/v1", "current")); err != nil {
 		t.Fatal(err)
+	}
+	path := "current/bin/../files" // the link may point elsewhere later
+	if resolveParents(&path); path != "current/bin/../files" {
+		t.Errorf("got %s", path)
 	}
 	server, _ := startServerWith(t, func(*exec.Cmd) {}, "--control", "current/../state/s", "--history", "current/../state/h.db")
 	defer server.Wait()
