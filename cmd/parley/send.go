@@ -70,7 +70,7 @@ func sendLines(ctx context.Context, u *uplink.Uplink, to string, lines func() <-
 			if !more || line.err != nil {
 				return line.err
 			}
-			if strings.TrimSpace(line.text) != "" {
+			if !uplink.IsBlank(line.text) {
 				next = nil
 				u.Send(&uplink.Request{Command: uplink.Message(to, line.text), Patient: true})
 			}

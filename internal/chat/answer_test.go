@@ -27,6 +27,13 @@ func (c *Chat) answerAll(err error) {
 	}
 }
 
+// Rules: P-4
+func TestControlBytesAloneAreNoMessage(t *testing.T) {
+	if c := typed(t, "\x1a", " \x00"); len(c.waiting) > 0 {
+		t.Errorf("%d messages wait", len(c.waiting))
+	}
+}
+
 func TestSearchReturnsToItsConversation(t *testing.T) {
 	c := typed(t, "/msg bob", "/search one", "/search two")
 	c.answerAll(nil)

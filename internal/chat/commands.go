@@ -160,7 +160,7 @@ func (c *Chat) Enter(line string) error {
 	switch {
 	case IsCommand(line):
 		return c.run(Split(TrimCommand(line)[1:]))
-	case strings.TrimSpace(line) == "":
+	case uplink.IsBlank(line):
 	case c.Current.Partner == Results:
 		return c.run("search", line)
 	default:

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 	"time"
+	"unicode"
 
 	"parley/client"
 	"parley/proto"
@@ -157,4 +159,9 @@ func diagnose(err error) error {
 // or its answer.
 func IsPoll(line []byte) bool {
 	return bytes.HasPrefix(line, []byte("users")) || bytes.HasPrefix(line, []byte("help")) || bytes.HasPrefix(line, []byte("supported"))
+}
+
+// IsBlank reports whether a text has only white space and control bytes. No server accepts it (P-4).
+func IsBlank(text string) bool {
+	return strings.TrimFunc(text, func(r rune) bool { return r < ' ' || unicode.IsSpace(r) }) == ""
 }
