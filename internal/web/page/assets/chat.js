@@ -138,7 +138,7 @@ export class Chat {
   gapNext = false;
   /** Called for each message that the user does not see. @type {(c: Conversation, m: Message) => void} */
   onunread = () => {};
-  /** Called when the user has seen the unread messages. @type {(c: Conversation) => void} */
+  /** Called when the user has seen or dismissed the unread messages. @type {(c: Conversation) => void} */
   onread = () => {};
   /** Called after each change. */
   onchange = () => {};
@@ -175,6 +175,7 @@ export class Chat {
 
   /** @param {string} name */
   close(name) {
+    this.onread(this.conversation(name));
     this.conversations.delete(name);
     if (this.current === name) this.current = room;
     this.onchange();

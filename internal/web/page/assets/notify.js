@@ -84,7 +84,7 @@ export class Notifier {
 
   /** @param {number} pause */
   #round(pause) {
-    const unread = inFront() ? [] : [...this.#waiting];
+    const unread = inFront() || !this.#on ? [] : [...this.#waiting];
     this.#waiting.clear();
     this.#pausing = unread.length > 0;
     if (!this.#pausing) return;

@@ -79,6 +79,14 @@ test("a mention takes no notification away from private messages", async () => {
   assert.doesNotMatch(body, /read this/);
   chat.onunread(room, { from: "eve", text: "alice!" }); // begins a pause
 
+  // Neither does one that waits while the user switches notifications off.
+  chat.onunread(room, { from: "eve", text: "alice, too late" });
+  localStorage.getItem = () => "";
+  mock.timers.tick(60_000);
+  assert.doesNotMatch(body, /too late/);
+  localStorage.getItem = () => "yes";
+  chat.onunread(room, { from: "eve", text: "alice!" });
+
   // A pause keeps no message in memory that the next round will not show.
   const flood = Array.from({ length: 5 }, (_, i) => {
     const m = { from: `eve${i}`, text: "psst" };

@@ -635,3 +635,11 @@ test("the page logs in again when its node is no longer partitioned (P-27)", asy
   mock.timers.tick(1000);
   assert.equal(socket.sent.at(-1), "login alice");
 });
+
+test("a closed conversation counts as read, so that it gets no notification", () => {
+  const read = [];
+  chat.onread = (c) => read.push(c.name);
+  chat.conversation("bob");
+  chat.close("bob");
+  assert.deepEqual(read, ["bob"]);
+});
