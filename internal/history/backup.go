@@ -142,23 +142,11 @@ var parts = []string{"", "-wal", "-shm", "-journal"}
 func ownerOf(name string) string {
 	for _, part := range parts[1:] {
 		whole, ok := strings.CutSuffix(name, part)
-		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && (hasLog(whole) || isDatabase(whole)) {
+		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && (hasLog(whole) || Owns(whole)) {
 			return whole
 		}
 	}
 	return ""
-}
-
-// isDatabase reports whether a regular file begins like one of SQLite.
-func isDatabase(name string) bool {
-	file, err := os.Open(name)
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	start := make([]byte, len(sqliteMagic))
-	_, err = file.ReadAt(start, 0)
-	return err == nil && string(start) == sqliteMagic
 }
 
 // setAside adds [Old] to the name of a database. Its log goes with it: SQLite would apply that
