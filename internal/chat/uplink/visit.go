@@ -386,10 +386,10 @@ type place struct {
 	placed bool         // the server has told us where its history ends, so last is valid
 }
 
-// moveTo follows the IDs, which can fall. The time decides which former place matters,
+// moveTo follows the IDs, which can fall. A higher or later place replaces the former one,
 // because one from before a restore can stay the highest for ever.
 func (p *place) moveTo(at client.Stamp) {
-	if at.ID < p.last.ID && p.last.Time.After(p.former.Time) {
+	if at.ID < p.last.ID && (p.last.ID > p.former.ID || p.last.Time.After(p.former.Time)) {
 		p.former = p.last
 	}
 	p.last = at

@@ -153,6 +153,20 @@ func TestFormerPlaceIsTheLatest(t *testing.T) {
 	}
 }
 
+// TIME stands still after a clock has stepped back. A place with a higher ID is still the later one.
+func TestFormerPlaceAdvancesWithoutTime(t *testing.T) {
+	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z msg bob a|"
+	const since, login = "> stamp|modeok|> history since ", "|history 0|> login ann|loginok|> users|users ann|"
+	run(t, []string{
+		help + "> history 1|history 1|@100" + at + since + "100" + login + "@5" + at + "@300" + at + "@7" + at + "close",
+		help + "> history since 299 1|history 1|@300" + at + since + "300" + login + "@301 2026-11-22T17:00:01.000Z msg bob end",
+	}, func(t *testing.T, u *uplink.Uplink) {
+		for next[client.Message](t, u).Text != "end" {
+			continue
+		}
+	})
+}
+
 // Messages that came before an answer must not move the place back behind that answer.
 //
 // Rules: X-8
