@@ -259,6 +259,8 @@ export class Chat {
   addOlder(lines, after = Infinity) {
     const c = this.room;
     c.complete = lines.length === 0;
+    // Messages that have lost their IDs would stay above all history, and hold the reader at the top.
+    if (!c.complete) c.keep((m) => m.at > 0 || m.state !== "sent");
     for (const line of lines) {
       const m = this.#add(c, line);
       if (m && m.id > after) {

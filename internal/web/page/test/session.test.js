@@ -250,6 +250,16 @@ test("if the history returns after a restart without it, only its newest message
   assert.ok(chat.unread <= 1);
 });
 
+test("older history replaces the messages that have lost their IDs", async () => {
+  await greet(["history 1", line(11, "bob", "a")]);
+  await greetAgain(["history 0 gap"]);
+  await socket.receive("history 0");
+  await socket.receive("history 0", line(20, "bob", "b"));
+  session.loadOlder();
+  await socket.receive("history 1", line(11, "bob", "a"));
+  assert.deepEqual(texts(), ["a", "b"]);
+});
+
 test("after too many missed messages, none without an ID hides that older ones can load", async () => {
   await greet(["history 0"], { live: [line(0, "bob", "alone")] });
   await greetAgain(["history 1", line(1, "bob", "missed")]);
