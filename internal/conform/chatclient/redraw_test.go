@@ -10,15 +10,16 @@ import (
 // redrawing has its own words for refusals, and shows old ones again above each menu.
 const redrawing = `
 import socket, sys
-style, log = sys.argv[1], []
+style, log, parts = sys.argv[1], [], []
 words = {"in use": "Taken.", "format": "Invalid.", "recipient": "Not here.", " s": "Slow down.", "ok": "Done.", "ok 1": "Sent.", "ok 3": "Sent."}
 def ask(command):
     conn.sendall(command.encode() + b"\n")
     line = conn.recv(99)
-    while not style.startswith("reads once") and line[-1:] != b"\n":
+    while style != "reads once" and line[-1:] != b"\n":
+        parts.append(line)
         line += conn.recv(1)
     said = next((said for end, said in words.items() if line.decode().strip().endswith(end)), "Unexpected.")
-    if style == "reads once and guesses" and said == "Unexpected.":
+    if style == "guesses after a split" and parts:
         said = "Taken."
     if command == "sync":
         return
@@ -58,7 +59,7 @@ func TestOldRefusalsMayStayOnTheScreen(t *testing.T) {
 		"reads once":           "client-segments",
 
 		"hides a missing server": "client-nobody-listens",
-		"reads once and guesses": "client-segments",
+		"guesses after a split":  "client-segments",
 	} {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()

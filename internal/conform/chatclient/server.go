@@ -267,6 +267,10 @@ const (
 // right command.
 func inStep(t *conform.ClientT, p *conform.Peer) {
 	t.Note("The program must assign the next answer to the right command.")
+	stays := strings.HasSuffix(t.Learned(refusedID), staying)
+	if stays {
+		whenSettled(t) // or the rest of the last log would count too
+	}
 	from := len(t.Screen())
 	asksToLogIn(t, p)
 	p.Send("loginerr " + taken)
@@ -277,7 +281,7 @@ func inStep(t *conform.ClientT, p *conform.Peer) {
 	// Its own words may be the same for any answer but “loginok”.
 	shown := react(t, p, func() { asksToLogIn(t, p) }, "loginok").after
 	before, old := strings.TrimSuffix(t.Screen(), shown), 0
-	switch stays, isNew := strings.HasSuffix(t.Learned(refusedID), staying), own(shown, before) != ""; {
+	switch isNew := own(shown, before) != ""; {
 	case stays && isNew:
 		return
 	case stays: // its log must not get one more
