@@ -17,9 +17,6 @@ short="format lint words vet cross bench fuzz"
 background="$short packages sim"
 steps="debian mod page race plain lab e2e $background"
 
-# Go starts packages in the order of its arguments. If one of these came late, the round would wait for it alone.
-longest="./internal/conform/chat ./internal/conform/zoo ./internal/conform/chatclient ./cmd/parley ./internal/progress ./internal/server"
-
 for name in ${SKIP-}; do
 	case " $steps " in
 	*" $name "*) ;;
@@ -34,7 +31,7 @@ step() {
 	case $1 in
 	fuzz) ci/fuzz.sh "${FUZZSMOKE:-2s}" ;;
 	sim) ci/sim.sh 30s ;;
-	race) ci/gotest.sh race -race $longest ./... ;;
+	race) ci/gotest.sh race -race ./... ;;
 	plain) ci/gotest.sh plain -short -shuffle=on $(go list ./... | grep -Ev '/(cmd|conform|course|grade|progress)(/|$)') ;;
 	*) "ci/$1.sh" ;;
 	esac
