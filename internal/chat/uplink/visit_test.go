@@ -135,13 +135,18 @@ func TestPlaceFollowsFallingIDs(t *testing.T) {
 }
 
 // The place before a restore is higher, but no server has it. It must not hide a later one.
+// After a clock has stepped back, TIME stands still, and the higher place is the later one.
 //
 // Rules: X-2
 func TestFormerPlaceIsTheLatest(t *testing.T) {
 	const help, at, later = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z msg bob a|", " 2026-11-22T17:00:00.000Z msg bob a|"
 	const since, login = "> stamp|modeok|> history since ", "|history 0|> login ann|loginok|> users|users ann|"
-	const first = help + "> history 1|history 1|@900" + at + since + "900" + login + "@300" + later
-	for name, lagging := range map[string]string{"one node lags": "@7" + at, "two nodes lag": "@7" + at + "@5" + at} {
+	const first = help + "> history 1|history 1|@900" + at + since + "900" + login
+	for name, lagging := range map[string]string{
+		"one node lags":     "@300" + later + "@7" + at,
+		"two nodes lag":     "@300" + later + "@7" + at + "@5" + at,
+		"time stands still": "@100" + later + "@5" + later + "@300" + later + "@7" + later,
+	} {
 		t.Run(name, func(t *testing.T) {
 			last := help + "> history since 299 1|history 1|@300" + later + since + "300" + login + "@301 2026-11-22T17:00:01.000Z msg bob end"
 			run(t, []string{first + lagging + "close", last}, func(t *testing.T, u *uplink.Uplink) {
@@ -151,20 +156,6 @@ func TestFormerPlaceIsTheLatest(t *testing.T) {
 			})
 		})
 	}
-}
-
-// TIME stands still after a clock has stepped back. A place with a higher ID is still the later one.
-func TestFormerPlaceAdvancesWithoutTime(t *testing.T) {
-	const help, at = "> help|supported stamp history|", " 2026-11-22T16:49:00.123Z msg bob a|"
-	const since, login = "> stamp|modeok|> history since ", "|history 0|> login ann|loginok|> users|users ann|"
-	run(t, []string{
-		help + "> history 1|history 1|@100" + at + since + "100" + login + "@5" + at + "@300" + at + "@7" + at + "close",
-		help + "> history since 299 1|history 1|@300" + at + since + "300" + login + "@301 2026-11-22T17:00:01.000Z msg bob end",
-	}, func(t *testing.T, u *uplink.Uplink) {
-		for next[client.Message](t, u).Text != "end" {
-			continue
-		}
-	})
 }
 
 // Messages that came before an answer must not move the place back behind that answer.
