@@ -37,7 +37,7 @@ there is no answer. Write -- before a TEXT in which a word may begin with a dash
 			text := w.in
 			if len(args) > 1 {
 				words := strings.Join(args[1:], " ")
-				if strings.TrimSpace(words) == "" {
+				if uplink.IsBlank(words) {
 					return usagef("the text is empty")
 				}
 				text = strings.NewReader(words)
