@@ -40,6 +40,9 @@ func backup(ctx context.Context, name, to, ending string) (messages int64, err e
 	if isPartOf(name, to) || isPartOf(name, to+Old) || isInUse(to) {
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
+	if whole := ownerOf(to); whole != "" {
+		return 0, fmt.Errorf("SQLite reserves the name %s for %s: choose another name", to, whole)
+	}
 	for _, replaced := range []string{to, to + Old} {
 		if isForeign(replaced) {
 			return 0, fmt.Errorf("%s is not an earlier backup: choose another name, or delete that file", replaced)
@@ -142,7 +145,7 @@ var parts = []string{"", "-wal", "-shm", "-journal"}
 func ownerOf(name string) string {
 	for _, part := range parts[1:] {
 		whole, ok := strings.CutSuffix(name, part)
-		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && (hasLog(whole) || Owns(whole)) {
+		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && (hasLog(whole) || !isForeign(whole)) {
 			return whole
 		}
 	}

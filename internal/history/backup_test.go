@@ -224,7 +224,7 @@ func TestRestoreOfAMissingFile(t *testing.T) {
 }
 
 // A shell completes the name of a history to one of the files next to it.
-func TestRestoreSparesThePartsOfAHistory(t *testing.T) {
+func TestCopiesSpareThePartsOfAHistory(t *testing.T) {
 	file, backup := stored(t, "one"), stored(t, "two")
 	open(t, history.Options{File: file})
 	for _, part := range []string{"-wal", "-shm", "-journal"} {
@@ -232,11 +232,18 @@ func TestRestoreSparesThePartsOfAHistory(t *testing.T) {
 			t.Errorf("%s: got %v", part, err)
 		}
 	}
-	if _, err := history.Restore(t.Context(), backup+"-wal", file, noon); err == nil {
-		t.Error("restored as the log of a history that no server uses")
+	damaged := stored(t, "three")
+	must(t, os.Truncate(damaged, 200))
+	for _, stopped := range []string{backup, damaged} {
+		if _, err := history.Restore(t.Context(), stopped+"-wal", file, noon); err == nil {
+			t.Errorf("restored as the log of %s", stopped)
+		}
+		if _, err := history.Backup(t.Context(), backup, stopped+"-journal"); err == nil {
+			t.Errorf("backed up as the journal of %s, which the next server deletes", stopped)
+		}
 	}
 	program := filepath.Join(t.TempDir(), "parley")
-	must(t, os.WriteFile(program, nil, 0o600))
+	must(t, os.WriteFile(program, []byte("#!/bin/sh\n"), 0o600))
 	_, err := history.Restore(t.Context(), program+"-journal", backup, noon)
 	must(t, err)
 }
