@@ -35,10 +35,13 @@ var numberChecks = []*conform.Check{
 	{
 		ID: "sum-longest-line", Rule: proto.S1, Also: []proto.Rule{proto.S4}, Points: 1, Phase: conform.Alone, Strict: true,
 		Title: "Numbers may fill a line of the maximum length, 16,384 bytes",
-		Hint:  "The server uses a buffer of a fixed size.",
+		Hint:  "The server uses a buffer or numbers of a fixed size. In Python, call sys.set_int_max_str_digits(0), or int() refuses more than 4,300 digits.",
+		Needs: []string{"sum-large-numbers"},
 		TestServer: func(t *conform.ServerT) {
 			p := t.Connect("alice")
 			ask(p, padded(7, 8191)+"+"+padded(1, 8192), "8")
+			request := randomNumber(t, 8191) + "+" + randomNumber(t, 8192)
+			ask(p, request, mustSum(request))
 		},
 	},
 }

@@ -197,6 +197,9 @@ func (s sum) add(request string) string {
 	if !aIsNumber || !bIsNumber || (a.Sign() == 0 || b.Sign() == 0) && !s.has("sum-takes-zero") {
 		return noSum
 	}
+	if s.has("sum-stops-at-4300-digits") && max(len(a.String()), len(b.String())) > 4300 {
+		return noSum
+	}
 	return s.plus(a, b)
 }
 

@@ -13,6 +13,7 @@ var sumFlaws = []flaw{
 	{"sum-overflows-at-32-bits", proto.S1, "sum-large-numbers", "adds 32-bit numbers, which overflow silently"},
 	{"sum-overflows-at-64-bits", proto.S1, "sum-large-numbers", "adds 64-bit numbers, which overflow silently"},
 	{"sum-adds-in-floating-point", proto.S1, "sum-large-numbers", "adds floating-point numbers, which lose digits"},
+	{"sum-stops-at-4300-digits", proto.S1, "sum-longest-line", "answers error to a number of more than 4,300 digits"},
 	{"sum-counts-in-octal", proto.S1, "sum-leading-zeros", "takes a number with a leading zero for an octal number"},
 	{"sum-answers-ten", proto.S1, "sum-adds", "answers 10 to every sum"},
 	{"sum-writes-point-zero", proto.S1, "sum-adds", "answers 5.0 instead of 5"},
