@@ -85,7 +85,7 @@ func replaces(t *conform.ClientT, first *conform.Peer) bool {
 
 // agrees answers what comes in a moment.
 func agrees(t *conform.ClientT, p *conform.Peer) {
-	if readSync(p, conform.Silence) {
+	if readSync(t, p, conform.Silence) {
 		p.TrySend("modeok\n")
 	}
 	t.Let(conform.Silence)
@@ -152,12 +152,36 @@ func disconnect(t *conform.ClientT) {
 	p.Gone(t.Timeout())
 }
 
+// reconnect wants the second connection to work as well as the first. Other checks judge that one.
 func reconnect(t *conform.ClientT) {
-	p := connected(t)
+	p := begin(t)
+	synced := switchMode(t, p)
 	t.NotCrashed("it crashes right after connecting, before the user can disconnect")
+	worked := synced && !p.IsEnded() && !p.PeerHasUnread()
 	t.Choose("disconnect")
 	lastWords(t, p)
-	switchMode(t, accept(t, us+" again"))
+	if p = accept(t, us+" again"); worked && !t.ByHand() {
+		syncsAgain(t, p)
+	} else {
+		switchMode(t, p)
+	}
+}
+
+// syncsAgain proves that the program writes to a new connection, and reads from it.
+func syncsAgain(t *conform.ClientT, p *conform.Peer) {
+	t.Note("The program must begin this connection like the first one.")
+	if !readSync(t, p, t.Timeout()) {
+		p.Expect(sends("sync")) // fails with the reason
+	}
+	p.TrySend("modeok\n")
+	t.NotCrashed("")
+	const expected = "to read “modeok” and stay connected"
+	if !t.Await(t.Timeout(), func() bool { return !p.PeerHasUnread() }) && p.PeerHasUnread() {
+		t.Fail(conform.Timeout, expected, "it does not read from its new connection")
+	}
+	if p.IsEnded() {
+		t.Fail(conform.Closed, expected, "it closed its new connection")
+	}
 }
 
 // surveyDisconnected looks whether the menu works after disconnecting. Then the other checks

@@ -91,11 +91,11 @@ func unexpected(t *conform.ClientT, p *conform.Peer, command string) (answer str
 	case "login " + t.Key("login", user(t)): // after a refusal, it asks for a name instead of showing its menu
 		return "loginerr " + taken, true
 	}
-	return answerToQuery(p, command)
+	return answerToQuery(t, p, command)
 }
 
 // queries are the commands that a program may send at any time, with their answers. For example,
-// it lists the users before it asks for a recipient. No answer reveals a hidden command.
+// it lists the users before it asks for a recipient. No answer reveals a hidden command before its step.
 var queries = map[string]string{
 	"inbox": "inbox 0",
 	"users": "users", // see listOf
@@ -104,9 +104,15 @@ var queries = map[string]string{
 
 func isQuery(line string) bool { return queries[strings.TrimSpace(line)] != "" }
 
-func answerToQuery(p *conform.Peer, line string) (answer string, ok bool) {
-	if answer, ok = queries[strings.TrimSpace(line)]; answer == "users" {
+func answerToQuery(t *conform.ClientT, p *conform.Peer, line string) (answer string, ok bool) {
+	query := strings.TrimSpace(line)
+	switch answer, ok = queries[query]; {
+	case query == "users":
 		answer = listOf(p)
+	case query == "help" && t.Step() >= stepExtra:
+		answer += " users joke"
+	case query == "help" && t.Step() >= stepUsers:
+		answer += " users"
 	}
 	return answer, ok
 }
@@ -158,26 +164,27 @@ func connected(t *conform.ClientT) *conform.Peer {
 
 // switchMode answers sync. One check covers whether it comes. For the others it may be
 // missing or wrong, or come from a program at an earlier step.
-func switchMode(t *conform.ClientT, p *conform.Peer) {
+func switchMode(t *conform.ClientT, p *conform.Peer) (came bool) {
 	mayBeMissing := t.Step() < stepSync || t.Overlooks(syncID) || isAsync(t)
 	within := t.Timeout()
 	if mayBeMissing {
 		within = conform.Silence // if it comes later, p answers it then
 	}
-	if readSync(p, within) || !mayBeMissing { // it may have forgotten the line feed, and wait
+	if came = readSync(t, p, within); came || !mayBeMissing { // it may have forgotten the line feed, and wait
 		p.TrySend("modeok\n")
 	}
+	return came
 }
 
 // readSync waits for sync. Another command may come before it or in its place, and gets an
 // answer too.
-func readSync(p *conform.Peer, within time.Duration) (came bool) {
+func readSync(t *conform.ClientT, p *conform.Peer, within time.Duration) (came bool) {
 	for range maxLast {
 		line, ok := p.Line(within)
 		if !ok || sends("sync").Is(line) {
 			return ok
 		}
-		said, _ := answerToQuery(p, line)
+		said, _ := answerToQuery(t, p, line)
 		p.TrySend(cmp.Or(said, "modeok") + "\n")
 		within = conform.Silence
 	}

@@ -1,6 +1,7 @@
 package chatclient_test
 
 import (
+	"runtime"
 	"slices"
 	"testing"
 
@@ -163,6 +164,67 @@ while True:
 	results := run(t, conform.Options{Programs: started(t, "python3", "-c", pausing, "{host}", "{port}"), Only: []string{"client-late-answer"}}).Results
 	if r := results[len(results)-1]; r.Kind != conform.NotShown {
 		t.Error(describe(r))
+	}
+}
+
+// A new socket is not enough: the client must also use it.
+func TestSecondConnection(t *testing.T) {
+	const keeping = `
+import socket, sys
+style, reader, writer = sys.argv[1], None, None
+while choice := input("> "):
+    if choice == "2":
+        conn.shutdown(socket.SHUT_RDWR)
+        continue
+    conn = socket.create_connection(tuple(sys.argv[2:]))
+    reader = reader if reader and "old reader" in style else conn.makefile("rb")
+    writer = writer if writer and "old writer" in style else conn.makefile("wb", 0)
+    try:
+        writer.write(b"sync\n")
+        if reader.readline() != b"modeok\n":
+            assert "crashes" not in style
+            if "closes" in style:
+                conn.shutdown(socket.SHUT_RDWR)
+    except OSError:
+        print("Failed.")
+`
+	for style, want := range map[string]conform.Kind{
+		"correct": "", "old writer": conform.Timeout,
+		"old reader, closes": conform.Closed, "old reader, crashes": conform.Crashed, "old reader": conform.Timeout,
+	} {
+		t.Run(style, func(t *testing.T) {
+			if t.Parallel(); style == "old reader" && runtime.GOOS != "linux" {
+				t.Skip("NOT RUN: only Linux tells the checker about unread bytes")
+			}
+			opts := conform.Options{Programs: started(t, "python3", "-c", keeping, style, "{host}", "{port}"), Only: []string{"client-reconnect"}}
+			results := run(t, opts).Results
+			if r := results[len(results)-1]; r.Kind != want {
+				t.Error(describe(r))
+			}
+		})
+	}
+}
+
+// A client may offer only the commands that help lists (P-56). Before their step, students must discover them.
+func TestHelpListsTheCommandsOfTheStep(t *testing.T) {
+	for step, want := range map[int]string{6: "inbox", 7: "inbox users", conform.ExtraStep: "inbox joke users"} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			const asking = `
+import socket, sys
+while input("> ") == "1":
+    with socket.create_connection(tuple(sys.argv[2:])) as conn, conn.makefile() as lines:
+        conn.sendall(b"help\n")
+        listed = lines.readline().split()
+        assert [c for c in ("inbox", "joke", "users") if c in listed] == sys.argv[1].split()
+        input("> ")
+`
+			opts := conform.Options{Programs: started(t, "python3", "-c", asking, want, "{host}", "{port}"), Step: step, Only: []string{"client-reconnect"}}
+			results := run(t, opts).Results
+			if r := results[len(results)-1]; r.Status != conform.Passed {
+				t.Error(describe(r))
+			}
+		})
 	}
 }
 

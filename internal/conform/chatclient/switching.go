@@ -109,7 +109,7 @@ func answersUntilSync(t *conform.ClientT, p *conform.Peer, line string) (came bo
 func showsAfterLogin(t *conform.ClientT, p *conform.Peer, from int, text string) bool {
 	t.Note("“sync” does not come. If the client works without it, the other checks can continue.")
 	name := user(t)
-	p.Answer(func(line string) (string, bool) { return answerToQuery(p, line) }) // not a late sync
+	p.Answer(func(line string) (string, bool) { return answerToQuery(t, p, line) }) // not a late sync
 	t.Choose("login", name)
 	line, _ := p.Line(t.Timeout())
 	if refuseMark(t, line); sends("login " + name).Is(line) {
@@ -208,7 +208,7 @@ func asksForSync(t *conform.ClientT, p *conform.Peer) {
 	case !t.Overlooks(syncID):
 		p.Expect(sends("sync"))
 	default: // another word may come instead
-		if !readSync(p, t.Timeout()) {
+		if !readSync(t, p, t.Timeout()) {
 			t.Unmet("it requires “sync”, which does not come: see %s", syncID)
 		}
 	}
