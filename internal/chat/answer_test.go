@@ -32,6 +32,9 @@ func TestControlBytesAloneAreNoMessage(t *testing.T) {
 	if c := typed(t, "\x1a", " \x00"); len(c.waiting) > 0 {
 		t.Errorf("%d messages wait", len(c.waiting))
 	}
+	if c := typed(t, "/msg bob \a"); len(c.waiting) > 0 || c.Current.Partner != "bob" {
+		t.Errorf("%d messages wait, and text goes to %s", len(c.waiting), c.Current.Title())
+	}
 }
 
 func TestSearchReturnsToItsConversation(t *testing.T) {

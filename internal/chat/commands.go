@@ -215,10 +215,11 @@ func (c *Chat) help(string) {
 func (c *Chat) whisper(args string) {
 	name, text := Split(args)
 	name = cmp.Or(strings.TrimPrefix(name, "@"), name)
-	if text != "" {
+	isEmpty := uplink.IsBlank(text)
+	if !isEmpty {
 		c.say(name, text)
 	}
-	if text == "" || c.Print == nil {
+	if isEmpty || c.Print == nil {
 		c.Current = c.with(name)
 	}
 }
