@@ -58,8 +58,8 @@ var numbers = []*conform.Check{
 	{
 		ID: "longest-line-anywhere", Rule: proto.P8, Also: []proto.Rule{proto.P53}, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "A private message may have 16,384 bytes too, and an inbox stores all of them",
-		Hint:       "Limit a line in one place, where you read it. The sender's name makes the line that you store longer than that.",
-		Needs:      []string{"line-too-long", "inbox-own", "privmsg-to-oneself", "msg-sender-name"},
+		Hint:       "Limit a line in one place, where you split it from the buffer. The sender's name makes the line that you store longer than that.",
+		Needs:      []string{"line-too-long", "two-in-one-segment", "inbox-own", "privmsg-to-oneself", "msg-sender-name"},
 		TestServer: longestLineAnywhere,
 	},
 	{
@@ -232,8 +232,10 @@ func longestNameKept(t *conform.ServerT) {
 func longestLineAnywhere(t *conform.ServerT) {
 	alice := toItself(t, "alice")
 	line := alice.start + t.Text(longText(t, limit-len(alice.start+t.Text(""))))
-	alice.Send(line)
+	t.Note("The next command arrives together with the end of this line, and does not count for its length.")
+	alice.SendTogether(line, "sync")
 	alice.Expect(msgok)
+	alice.ExpectLine("modeok")
 	bob, text := member(t, "bob"), t.Text(longText(t, limit-len("msg "+t.Text(""))))
 	publish(t, bob, text)
 	if got := read(t, alice.Peer); !slices.Equal(got, []string{line, "msg " + bob.Name + " " + text}) {

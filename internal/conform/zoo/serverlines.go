@@ -34,6 +34,7 @@ type lines struct {
 	keepCR   bool
 	hasty    bool              // forgets the beginning of a line after five seconds
 	ahead    int               // bytes that it counts for an unfinished line before they have come
+	withRest bool              // counts what follows a line in the buffer too
 	inRunes  bool              // measures a complete line in characters
 	free     string            // characters that do not count at the end of a line
 	refused  func([]byte) bool // knows the beginnings that need no LF; nil after the first line
@@ -108,6 +109,9 @@ func (l *lines) length(line string) int {
 	if l.inRunes {
 		return utf8.RuneCountInString(line)
 	}
+	if l.withRest {
+		return len(line) + len(l.buf)
+	}
 	return len(line)
 }
 
@@ -169,6 +173,8 @@ func linesOf(conn net.Conn, f flaws) source {
 		l.hasty = true
 	case f.has("refuses-at-the-limit"):
 		l.ahead = 1
+	case f.has("measures-the-buffer"):
+		l.withRest = true
 	case f.has("keeps-the-cr"):
 		l.keepCR = true
 	}

@@ -14,6 +14,7 @@ var chatFlaws = []flaw{
 	{"counts-no-spaces", proto.P8, "line-too-long", "removes the spaces at its end before it measures a line"},
 	{"refuses-at-the-limit", proto.P8, "line-too-long", "refuses a line of exactly 16,384 bytes if its LF has not arrived yet"},
 	{"counts-no-cr", proto.P8, "line-too-long", "removes the CR before it measures a line"},
+	{"measures-the-buffer", proto.P8, "longest-line-anywhere", "refuses a line of 16,384 bytes if the next one arrives with it"},
 	{"private-of-8-kib", proto.P8, "longest-line-anywhere", "refuses a private message of more than 8 KiB"},
 	{"inbox-cuts-lines", proto.P8, "longest-line-anywhere", "stores only 16,384 bytes of a line in the inbox, although the sender's name makes it longer"},
 	{"buffer-of-100", proto.P8, "long-line-1000", "stores 100 bytes of a line and drops the rest"},
