@@ -73,9 +73,6 @@ func fenceOf(target Target, step int) *Fence {
 	return nil
 }
 
-// Course reports whether the run uses the dialect of the assignment.
-func (t *ServerT) Course() bool { return t.opts.Dialect == DialectCourse }
-
 // SpamBlock returns how long the server blocks clients for spam.
 func (t *ServerT) SpamBlock() time.Duration { return t.opts.SpamBlock }
 

@@ -135,6 +135,9 @@ func (t *T) Note(format string, args ...any) {
 	t.log.Add("", record.Note, fmt.Sprintf(format, args...))
 }
 
+// Course reports whether the run uses the dialect of the assignment.
+func (t *T) Course() bool { return t.opts.Dialect == DialectCourse }
+
 // warning begins a remark that names a likely mistake.
 const warning = "warning: "
 

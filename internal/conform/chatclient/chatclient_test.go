@@ -1,6 +1,7 @@
 package chatclient_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -67,7 +68,7 @@ func started(t *testing.T, command ...string) rig.Programs {
 // run runs the checks that apply.
 func run(t *testing.T, opts conform.Options) *conform.Report {
 	t.Helper()
-	opts.Dialect = conform.DialectParley
+	opts.Dialect = cmp.Or(opts.Dialect, conform.DialectParley)
 	checks, err := conform.Select(chatclient.Checks(), &opts)
 	if err != nil {
 		t.Error(err)

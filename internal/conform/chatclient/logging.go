@@ -47,7 +47,7 @@ func loggingIn() []*conform.Check {
 		{
 			ID: "client-eof-as-answer", Rule: proto.P15, Step: stepLogin, Points: 1, Needs: and(needLogin, reconnectID), TestClient: eofAsAnswer,
 			Title: "If the server closes the connection instead of answering, the client returns to the menu and can connect again",
-			Hint:  "At EOF, reading a line gives null or an empty string, and no exception. Check for that before you use the answer.",
+			Hint:  "At EOF, reading a line gives null or an empty string, and no exception. Check for that before you use the answer. After a reset, reads and writes do throw one.",
 		},
 		{
 			ID: "client-cmderr", Rule: proto.P30, Step: stepLogin, Points: 2, Needs: and(needRefused, reconnectID), TestClient: cmderr,
@@ -181,11 +181,24 @@ func lateAnswer(t *conform.ClientT) {
 }
 
 func eofAsAnswer(t *conform.ClientT) {
-	p := connected(t)
-	asksToLogIn(t, p)
-	t.Note("The server stops before it answers.")
-	p.Close()
-	connectsAgain(t)
+	survives := func(note string, end func(*conform.Peer)) {
+		p := connected(t)
+		asksToLogIn(t, p)
+		t.Note("%s", note)
+		end(p)
+		connectsAgain(t)
+	}
+	survives("The server stops before it answers.", (*conform.Peer).Close)
+	reset := func() {
+		survives("This time the server crashes, and its system resets the connection.", (*conform.Peer).Reset)
+	}
+	switch {
+	case t.ByHand():
+	case !t.Course():
+		reset()
+	case !t.Manages(reset): // the assignment does not mention resets
+		t.Warn("it does not survive a reset of the connection; catch the exceptions of every read and write")
+	}
 }
 
 func cutOff(t *conform.ClientT) {

@@ -3,6 +3,7 @@ package chatclient_test
 import (
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"parley/internal/conform"
@@ -222,6 +223,22 @@ while input("> ") == "1":
 			opts := conform.Options{Programs: started(t, "python3", "-c", asking, want, "{host}", "{port}"), Step: step, Only: []string{"client-reconnect"}}
 			results := run(t, opts).Results
 			if r := results[len(results)-1]; r.Status != conform.Passed {
+				t.Error(describe(r))
+			}
+		})
+	}
+}
+
+// The assignment does not mention resets, so a crash at one costs no points there.
+func TestCrashAtAReset(t *testing.T) {
+	for dialect, want := range map[conform.Dialect]conform.Status{conform.DialectCourse: conform.Remark, conform.DialectParley: conform.Failed} {
+		t.Run(string(dialect), func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{
+				Programs: started(t, "python3", "-c", styled, "without try", "{host}", "{port}"), Dialect: dialect, Only: []string{"client-eof-as-answer"},
+			}
+			results := run(t, opts).Results
+			if r := results[len(results)-1]; r.Status != want || !strings.Contains(r.Message, "reset") {
 				t.Error(describe(r))
 			}
 		})
