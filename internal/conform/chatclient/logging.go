@@ -88,17 +88,19 @@ func login(t *conform.ClientT) {
 
 // surveyLogin looks whether the other checks can continue after a wrong login, or without one.
 func surveyLogin(t *conform.ClientT) {
-	p := connected(t)
-	if t.Manages(func() {
-		for range 2 { // the second one shows that the program has read the answer
-			asksSomehow(t, p, "login", user(t))
-			reply(t, p, "loginok")
+	for _, first := range []string{"loginok", "loginerr " + taken} { // a program may log in only once
+		p := connected(t)
+		if t.Manages(func() {
+			for _, answer := range []string{first, "loginok"} { // the second login shows that the program has read the answer
+				asksSomehow(t, p, "login", user(t))
+				reply(t, p, answer)
+			}
+		}) {
+			t.Overlook(conform.Habit{Says: "the wrong login"})
+			return
 		}
-	}) {
-		t.Overlook(conform.Habit{Says: "the wrong login"})
-		return
 	}
-	p = connected(t)
+	p := connected(t)
 	for _, c := range commands(t) {
 		if c.action == "login" || c.action == "private" || c.optional || t.Step() < c.step || !t.Offers(c.action, c.args...) {
 			continue
@@ -262,6 +264,11 @@ func refuseOthers(t *conform.ClientT, p *conform.Peer) {
 			return ok
 		}
 		from := whenSettled(t)
+		if p.IsEnded() && !t.ByHand() { // it has disconnected after the error, so its menu would get the text as a choice
+			connectsAgain(t)
+			p = loggedIn(t)
+			from = whenSettled(t)
+		}
 		if comes(p) {
 			p.Send(unsupported)
 			continue

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"parley/internal/conform"
 )
@@ -239,6 +240,54 @@ func TestCrashAtAReset(t *testing.T) {
 			}
 			results := run(t, opts).Results
 			if r := results[len(results)-1]; r.Status != want || !strings.Contains(r.Message, "reset") {
+				t.Error(describe(r))
+			}
+		})
+	}
+}
+
+// A second habit, which is correct, must not make a first one cost more.
+func TestTwoHabits(t *testing.T) {
+	const habitual = `
+import socket, sys
+style, conn, name = sys.argv[1], None, None
+def ask(line):
+    conn.sendall(line.encode())
+    print(answer := conn.makefile().readline())
+    if not answer or answer.startswith("cmderr") and style == "disconnects at cmderr":
+        raise ConnectionError()
+    return answer
+while choice := int(input("> ")):
+    try:
+        if choice == 1:
+            conn, name = socket.create_connection(tuple(sys.argv[2:]), timeout=5), None
+            ask("sync" if style == "unended sync" else "sync\n")
+        elif not conn or choice == 3 and name:
+            print("Not now.")
+        elif choice == 2:
+            conn = conn.close()
+        elif choice == 3:
+            wanted = input("Name: ")
+            name = wanted * (ask(("LOGIN " if style == "wrong login" else "login ") + wanted + "\n") == "loginok\n")
+        elif choice == 4:
+            ask("msg " + input("Text: ") + "\n")
+        elif choice == 5:
+            ask("privmsg " + input("To: ") + " " + input("Text: ") + "\n")
+        elif choice == 7:
+            ask("users\n")
+    except OSError:
+        conn = print("Disconnected.")
+`
+	for style, check := range map[string]string{
+		"disconnects at cmderr": "client-cmderr", "wrong login": "client-login-refused", "unended sync": "client-login",
+	} {
+		t.Run(style, func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{
+				Programs: started(t, "python3", "-c", habitual, style, "{host}", "{port}"), Step: 8, Timeout: 3 * time.Second, Only: []string{check},
+			}
+			results := run(t, opts).Results
+			if r := results[len(results)-1]; r.Status != conform.Passed {
 				t.Error(describe(r))
 			}
 		})

@@ -47,13 +47,17 @@ func switching() []*conform.Check {
 func sync(t *conform.ClientT) {
 	p := begin(t)
 	from := len(t.Screen())
-	line, came := p.Line(t.Timeout())
+	line, came := p.Line(t.Timeout() / 3)
+	if !came && strings.TrimSpace(p.Pending()) != "sync" { // or it waits for an answer, perhaps with a timeout
+		line, came = p.Line(t.Timeout() * 2 / 3)
+	}
 	if came && sends("sync").Is(line) {
 		return
 	}
 	failIfMarked(t, p)
 	if p.IsEnded() || t.ByHand() || p.Pending() != "" {
-		p.Expect(sends("sync").IfMissing(whyUnended(t, p))) // fails with the reason
+		p.Expect(sends("sync").IfMissing(whyUnended(t, p))) // usually fails with the reason
+		return
 	}
 	const expected = `"sync\n"`
 	if came {
