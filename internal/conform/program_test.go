@@ -400,12 +400,22 @@ func TestRestartFails(t *testing.T) {
 	}
 }
 
-// In Java, an exception in the accept loop ends neither the program nor its listener.
+// In Java, an exception in the accept loop ends neither the program nor its listener. A server with
+// a limit may say that it is full.
 func TestFreshServerStopsAnswering(t *testing.T) {
+	for _, toSecond := range []string{"", "cmderr server full\n"} {
+		servesOnlyOne(t, toSecond)
+	}
+}
+
+func servesOnlyOne(t *testing.T, toSecond string) {
+	t.Helper()
 	var clients atomic.Int32
 	program := newFake(t, func(conn net.Conn) bool {
 		if conn.Read(make([]byte, 100)); clients.Add(1) == 1 {
 			conn.Write([]byte("cmderr command not supported\n"))
+		} else {
+			conn.Write([]byte(toSecond))
 		}
 		io.Copy(io.Discard, conn)
 		return false

@@ -128,9 +128,14 @@ func (t *ServerT) connectWithin(d time.Duration, who string) *Peer {
 	}
 	p.Send(t.fence.Command)
 	line, err := p.nextExcept(d, t.isMessage)
-	if err != nil && t.served && t.opts.Server != nil && t.run.alone.Load() && !t.used {
+	if t.served && t.opts.Server != nil && t.run.alone.Load() && !t.used {
 		want := Want{Says: "the answer to " + Quote(t.fence.Command) + ", as for the clients before"}
-		p.missing(want.IfMissing(func(string) string { return noMoreClients }), err)
+		if err != nil {
+			p.missing(want.IfMissing(func(string) string { return noMoreClients }), err)
+		}
+		if line == "cmderr server full" { // P-72; it would pass for the answer
+			t.FailBecause(noMoreClients, WrongLine, want.Says, "%s got %s", who, Quote(line+"\n"))
+		}
 	}
 	if err != nil {
 		t.Unmet("it requires an answer to %s, which did not come", Quote(t.fence.Command))
