@@ -44,7 +44,7 @@ func Numbers() []Number {
 		{"P-20", []string{"1"}, []string{"given-name-new"}, "The check covers that numbers increase. The first number is visible only after a restart."},
 		{"P-21", []string{"1", "32 characters"}, []string{"name-length", "longest-name-kept", "login-without-name"}, ""},
 		{"P-50", []string{"0"}, []string{"msg-count-without-sender"}, ""},
-		{"P-54", []string{"1,000", "1 MiB"}, []string{"inbox-limits"}, "In the dialect of the course, ten (`inbox-ten`)."},
+		{"P-54", []string{"1,000", "1 MiB"}, []string{"inbox-limits", "client-inbox-full"}, "In the dialect of the course, ten (`inbox-ten`)."},
 		{
 			"P-60",
 			[]string{"11th", "1 s", "10 s", "11", "10", "150 ms", "10.5 s", "1", "1,000,000", "0"},

@@ -123,6 +123,12 @@ func extra() []*conform.Check {
 			Title: "Asking for a joke sends “joke” and shows the joke",
 			Hint:  "The client sends another command, or shows only a part of the joke. To see the right command, capture the traffic of a finished client.",
 		},
+		{
+			ID: "client-inbox-full", Rule: proto.P54, Also: []proto.Rule{proto.P8}, Step: stepExtra, Strict: true, TestClient: inboxFull,
+			Title: "The client reads an inbox of 1,000 messages, of which one has the maximum length",
+			Hint:  "The client stores the messages, or a text, in an array of a fixed size.",
+			Needs: and(needInbox, "client-inbox-hundred", "client-inbox-segments"),
+		},
 	}
 }
 

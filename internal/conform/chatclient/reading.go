@@ -198,6 +198,19 @@ func inboxHundred(t *conform.ClientT) {
 	readsOn(t, p)
 }
 
+// inboxFull judges only that the program gets to the end. It may shorten or wrap a long text.
+func inboxFull(t *conform.ClientT) {
+	p := loggedIn(t)
+	start, last := "msg "+t.Name("bob")+" ", t.Name("last")
+	long := strings.Repeat("and so on ", proto.MaxLine/10)[:proto.MaxLine-len("msg ")-1] + "."
+	lines := []string{start + long}
+	for i := range 998 {
+		lines = append(lines, fmt.Sprint(start, "number", i+2))
+	}
+	showsInbox(t, p, append(lines, start+last), last)
+	readsOn(t, p)
+}
+
 // inboxSegments splits the block within its number, between its lines and within each of
 // them.
 func inboxSegments(t *conform.ClientT) {

@@ -189,6 +189,8 @@ func (c *menuClient) readMessages(count string) ([]string, error) {
 		n = max(n, 1)
 	case c.has("client-reads-ten-messages"):
 		n = min(n, 10)
+	case c.has("client-reads-500-messages"):
+		n = min(n, 500)
 	}
 	messages := c.early
 	c.early = nil

@@ -69,6 +69,7 @@ var clientFlaws = []flaw{
 	{"client-reads-a-line-more", proto.P53, "client-inbox", "reads one line more than the inbox has"},
 	{"client-reads-a-line-first", proto.P53, "client-inbox-empty", "reads a line although the inbox is empty"},
 	{"client-reads-ten-messages", proto.P53, "client-inbox-hundred", "reads at most ten messages of the inbox"},
+	{"client-reads-500-messages", proto.P54, "client-inbox-full", "reads at most 500 messages of the inbox"},
 	{"client-swallows-words", proto.P53, "client-inbox-words", "removes the words msg, priv and joke from texts"},
 	{"client-shows-all-alike", proto.P53, "client-inbox-kinds", "shows private messages as public ones"},
 	{"client-tells-half-a-joke", proto.P57, "client-joke", "shows a joke only up to the question mark"},
