@@ -8,11 +8,16 @@ import (
 	"time"
 )
 
+// FollowEOFs makes every connection so far close its side when the program closes its own (P-10).
+func (t *ClientT) FollowEOFs() {
+	for _, p := range t.peers {
+		p.FollowEOF()
+	}
+}
+
 // Accept waits for the program to connect.
 func (t *ClientT) Accept(who string) *Peer {
-	for _, earlier := range t.peers {
-		earlier.FollowEOF()
-	}
+	t.FollowEOFs()
 	within := t.opts.Timeout
 	if t.rig.Last == "" && !t.ByHand() {
 		within = max(within, StartTime) // it connects without a command, after its start

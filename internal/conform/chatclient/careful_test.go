@@ -46,7 +46,7 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 		return answer
 	}
 	connect := func() {
-		if conn != nil && name == "careful-early-probing" || name == "careful-probing-each-time" || name == "careful-probing-once" && answers == nil {
+		if conn != nil && name == "careful-early-probing" || strings.HasSuffix(name, "-probing-each-time") || name == "careful-probing-once" && answers == nil {
 			if probe, err := net.Dial("tcp", address); err == nil {
 				probe.Close()
 			}
@@ -142,17 +142,18 @@ func TestCarefulClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, only := range map[string][]string{
-		"careful":                   {"client-private", "client-private-refused", "client-modeok", "client-quit"},
-		"careful-slow":              {"client-connect"},
-		"careful-early":             {"client-login"},
-		"careful-early-twice":       {"client-login"},
-		"careful-early-twice-slow":  {"client-login"},
-		"careful-early-probing":     {"client-login"},
-		"careful-probing":           {"client-login"},
-		"careful-probing-each-time": {"client-login", "client-reconnect", "client-quit"},
-		"careful-probing-once":      {"client-reconnect"},
-		"careful-early-slow":        {"client-sync"},
-		"careful-asking":            {"client-login-refused"},
+		"careful":                         {"client-private", "client-private-refused", "client-modeok", "client-quit"},
+		"careful-slow":                    {"client-connect"},
+		"careful-early":                   {"client-login"},
+		"careful-early-twice":             {"client-login"},
+		"careful-early-twice-slow":        {"client-login"},
+		"careful-early-probing":           {"client-login"},
+		"careful-probing":                 {"client-login"},
+		"careful-probing-each-time":       {"client-login", "client-reconnect", "client-quit"},
+		"careful-early-probing-each-time": {"client-reconnect"},
+		"careful-probing-once":            {"client-reconnect"},
+		"careful-early-slow":              {"client-sync"},
+		"careful-asking":                  {"client-login-refused"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

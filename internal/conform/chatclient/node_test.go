@@ -37,6 +37,16 @@ const ask = async command => {
 	}
 })();`
 
+// This client counts as connected until the server has closed its side too.
+func TestDisconnectWaitsForTheServer(t *testing.T) {
+	nodePasses(t, strings.NewReplacer(
+		"if (socket) await ask('inbox');", "",
+		"choice == '1'", "choice == '1' && !socket",
+		"connect(port, host)", "connect(port, host).on('close', () => socket = null)",
+		"socket = void socket?.destroy()", "socket?.end()",
+	).Replace(busy), "client-cmderr")
+}
+
 // racing shows answers as they come, in its own words. Only every second refusal is faster than its menu.
 const racing = `
 const [host, port] = process.argv.slice(1);

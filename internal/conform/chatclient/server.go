@@ -65,7 +65,7 @@ func accept(t *conform.ClientT, who string) *conform.Peer {
 		}
 	}, "connect")
 	p := arrival(t, who)
-	if t.Learned(connectID) == probing && t.IsProbe(p) {
+	if t.Learned(connectID) != "" && t.IsProbe(p) { // twice may be a probe and a connection
 		return arrival(t, who+" again")
 	}
 	return p
@@ -347,6 +347,7 @@ func whenSettled(t *conform.ClientT) (shown int) {
 // connectsAgain proves that the program still works after its connection has ended: the
 // user disconnects, which the program may have done itself, and connects again.
 func connectsAgain(t *conform.ClientT) {
+	t.FollowEOFs() // until then it may count as connected, and refuse to connect
 	if t.Overlooks(reconnectID) {
 		t.Note("The menu must still react.")
 		reactsToDisconnect(t)
