@@ -41,7 +41,7 @@ func backup(ctx context.Context, name, to, ending string) (messages int64, err e
 		return 0, fmt.Errorf("the backup %s would replace a file that is in use: choose another name", to)
 	}
 	if whole := ownerOf(to); whole != "" {
-		return 0, fmt.Errorf("SQLite reserves the name %s for %s: choose another name", to, whole)
+		return 0, fmt.Errorf("the name %s is reserved for a part of %s: choose another name", to, whole)
 	}
 	for _, replaced := range []string{to, to + Old} {
 		if isForeign(replaced) {
@@ -141,9 +141,9 @@ func replaceable(name string) error {
 // parts are the endings of SQLite's names for the files of one database.
 var parts = []string{"", "-wal", "-shm", "-journal"}
 
-// ownerOf returns the database for which SQLite reserves a name, or "".
+// ownerOf returns the history for which SQLite or the server reserves a name, or "".
 func ownerOf(name string) string {
-	for _, part := range parts[1:] {
+	for _, part := range append([]string{gapMark}, parts[1:]...) {
 		whole, ok := strings.CutSuffix(name, part)
 		if info, err := os.Stat(whole); ok && err == nil && info.Mode().IsRegular() && (hasLog(whole) || !isForeign(whole)) {
 			return whole

@@ -238,8 +238,10 @@ func TestCopiesSpareThePartsOfAHistory(t *testing.T) {
 		if _, err := history.Restore(t.Context(), stopped+"-wal", file, noon); err == nil {
 			t.Errorf("restored as the log of %s", stopped)
 		}
-		if _, err := history.Backup(t.Context(), backup, stopped+"-journal"); err == nil {
-			t.Errorf("backed up as the journal of %s, which the next server deletes", stopped)
+		for _, name := range []string{stopped + "-journal", stopped + "-gap"} {
+			if _, err := history.Backup(t.Context(), backup, name); err == nil {
+				t.Errorf("backed up as %s, which the next server deletes", name)
+			}
 		}
 	}
 	program := filepath.Join(t.TempDir(), "parley")
