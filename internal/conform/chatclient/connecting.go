@@ -2,6 +2,7 @@ package chatclient
 
 import (
 	"strings"
+	"time"
 
 	"parley/internal/conform"
 	"parley/proto"
@@ -152,6 +153,9 @@ func disconnect(t *conform.ClientT) {
 	p.Gone(t.Timeout())
 }
 
+// humanPause is the least time that a person needs between two choices.
+const humanPause = 500 * time.Millisecond
+
 // reconnect wants the second connection to work as well as the first. Other checks judge that one.
 func reconnect(t *conform.ClientT) {
 	p := begin(t)
@@ -160,6 +164,7 @@ func reconnect(t *conform.ClientT) {
 	worked := synced && !p.IsEnded() && !p.PeerHasUnread()
 	t.Choose("disconnect")
 	lastWords(t, p)
+	t.Let(humanPause) // an old thread may still be closing "the" socket
 	if p = accept(t, us+" again"); worked && !t.ByHand() {
 		syncsAgain(t, p)
 	} else {

@@ -125,8 +125,8 @@ func extra() []*conform.Check {
 		},
 		{
 			ID: "client-inbox-full", Rule: proto.P54, Also: []proto.Rule{proto.P8}, Step: stepExtra, Strict: true, TestClient: inboxFull,
-			Title: "The client reads an inbox of 1,000 messages, of which one has the maximum length",
-			Hint:  "The client stores the messages, or a text, in an array of a fixed size.",
+			Title: "The client reads a message of the maximum length, and an inbox of 1,000 messages",
+			Hint:  "The client stores the messages, or a text, in an array of a fixed size. Or it sleeps after each line that it reads.",
 			Needs: and(needInbox, "client-inbox-hundred", "client-inbox-segments"),
 		},
 	}

@@ -199,13 +199,15 @@ func inboxHundred(t *conform.ClientT) {
 }
 
 // inboxFull judges only that the program gets to the end. It may shorten or wrap a long text.
+// That has its own inbox, because a table would pad 1,000 rows to its length.
 func inboxFull(t *conform.ClientT) {
 	p := loggedIn(t)
-	start, last := "msg "+t.Name("bob")+" ", t.Name("last")
+	start, next, last := "msg "+t.Name("bob")+" ", t.Name("behind"), t.Name("last")
 	long := strings.Repeat("and so on ", proto.MaxLine/10)[:proto.MaxLine-len("msg ")-1] + "."
-	lines := []string{start + long}
-	for i := range 998 {
-		lines = append(lines, fmt.Sprint(start, "number", i+2))
+	showsInbox(t, p, []string{start + long, start + next}, next)
+	var lines []string
+	for i := range 999 {
+		lines = append(lines, fmt.Sprint(start, "number", i+1))
 	}
 	showsInbox(t, p, append(lines, start+last), last)
 	readsOn(t, p)

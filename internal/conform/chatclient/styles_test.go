@@ -90,6 +90,12 @@ while choice := input("> "):
         for _ in range(int(lines.readline().split()[1])):
             for row in textwrap.wrap("Message: " + lines.readline(), 50):
                 print(f"│ {row:50} |" if style == "frames the inbox" else row)
+    elif choice == "6" and style == "aligns the inbox":
+        conn.sendall(b"inbox\n")
+        lines = conn.makefile(encoding="utf-8")
+        rows = [lines.readline().strip() for _ in range(int(lines.readline().split()[1]))]
+        for row in rows:
+            print(row.ljust(max(map(len, rows))), "|")
     elif choice == "6":
         if style == "syncs before the inbox":
             ask("sync")
@@ -172,11 +178,13 @@ while True:
 // A new socket is not enough: the client must also use it.
 func TestSecondConnection(t *testing.T) {
 	const keeping = `
-import socket, sys
+import socket, sys, threading
 style, reader, writer = sys.argv[1], None, None
 while choice := input("> "):
     if choice == "2":
         conn.shutdown(socket.SHUT_RDWR)
+        if style == "cleans up late":  # but sooner than a person connects again
+            threading.Timer(0.1, lambda: conn.shutdown(socket.SHUT_RDWR)).start()
         continue
     conn = socket.create_connection(tuple(sys.argv[2:]))
     reader = reader if reader and "old reader" in style else conn.makefile("rb")
@@ -191,7 +199,7 @@ while choice := input("> "):
         print("Failed.")
 `
 	for style, want := range map[string]conform.Kind{
-		"correct": "", "old writer": conform.Timeout,
+		"correct": "", "cleans up late": "", "old writer": conform.Timeout,
 		"old reader, closes": conform.Closed, "old reader, crashes": conform.Crashed, "old reader": conform.Timeout,
 	} {
 		t.Run(style, func(t *testing.T) {
@@ -331,6 +339,7 @@ func TestStyles(t *testing.T) {
 		"wraps words":              {"client-joke", false},
 		"wraps the inbox":          {"client-inbox-utf8", false},
 		"frames the inbox":         {"client-inbox-words", false},
+		"aligns the inbox":         {"client-inbox-full", false},
 		"shows word by word":       {"client-joke", true},
 		"translates a full server": {"client-server-full", false},
 		"hides a full server":      {"client-server-full", true},
@@ -340,7 +349,7 @@ func TestStyles(t *testing.T) {
 			opts := conform.Options{
 				Programs: started(t, "python3", "-c", styled, style, "{host}", "{port}"), Dialect: conform.DialectParley, Seed: 1, Only: []string{c.check},
 			}
-			if c.check != "client-joke" && c.check != "client-server-full" { // the course requires neither
+			if !slices.Contains([]string{"client-joke", "client-server-full", "client-inbox-full"}, c.check) { // the course requires none
 				opts.Dialect, opts.Step = conform.DialectCourse, 9
 			}
 			for _, r := range run(t, opts).Results {
