@@ -145,7 +145,7 @@ linters:
         access-knows-no-server:
           list-mode: strict
           files: ["${base-path}/internal/access/**", "${base-path}/internal/control/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/internal/access$]
+          allow: [$gostd, parley/proto$, parley/internal/access$, golang.org/x/net/netutil$]
           deny:
             - {pkg: parley, desc: "the server and parley admin share these packages, which know neither"}
             - *module

@@ -12,10 +12,13 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"golang.org/x/net/netutil"
 )
 
 const (
 	timeout    = 30 * time.Second // of a connection
+	maxConns   = 16               // at once; the server reserves only a few descriptors
 	maxRequest = 4 << 10          // bytes
 	pause      = time.Second / 10 // after a failed accept
 )
@@ -73,7 +76,7 @@ func listen(ctx context.Context, path string) (net.Listener, error) {
 	if err := errors.Join(os.Chmod(hidden, 0o600), os.Rename(hidden, path)); err != nil {
 		return nil, errors.Join(err, ln.Close())
 	}
-	return ln, nil
+	return netutil.LimitListener(ln, maxConns), nil
 }
 
 // limit closes conn when ctx ends, after the timeout, or when done is called.
