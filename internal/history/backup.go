@@ -127,7 +127,8 @@ func replace(ctx context.Context, name, from, ending string, finish func(draft *
 	return messages, syncFolder(filepath.Dir(name))
 }
 
-// replaceable returns an error unless name is missing, or a regular file that can be renamed.
+// replaceable returns an error unless name is missing, or a regular file that can be renamed. No
+// history may have a name that [setAside] takes for one of its parts.
 func replaceable(name string) error {
 	if old, err := os.Lstat(name); err == nil && !old.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file: give the name of a file, not of a link or a folder", name)
@@ -135,7 +136,14 @@ func replaceable(name string) error {
 	if isMounted(name) {
 		return fmt.Errorf("%s is mounted, so it cannot be replaced: mount its folder instead", name)
 	}
-	return nil
+	return besideFile(func(part string) error {
+		for _, other := range []string{name + part, name + Old + part, name + part + Old} {
+			if isHistory(other) {
+				return fmt.Errorf("the history %s has the name of a part of %s: rename one of them", other, name)
+			}
+		}
+		return nil
+	})
 }
 
 // parts are the endings of SQLite's names for the files of one database.

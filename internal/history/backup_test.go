@@ -223,6 +223,20 @@ func TestRestoreOfAMissingFile(t *testing.T) {
 	}
 }
 
+// A copy moves or removes the files that have the names of its parts.
+func TestCopiesSpareAHistoryNamedLikeTheirParts(t *testing.T) {
+	for _, ending := range []string{"-journal", ".old-wal", "-shm.old"} {
+		to := filepath.Join(t.TempDir(), "class")
+		must(t, os.Rename(stored(t, "one"), to+ending))
+		if _, err := history.Backup(t.Context(), to+ending, to); err == nil {
+			t.Errorf("backed up next to class%s", ending)
+		}
+		if _, err := history.Restore(t.Context(), to, stored(t, "two"), noon); err == nil {
+			t.Errorf("restored next to class%s", ending)
+		}
+	}
+}
+
 // A shell completes the name of a history to one of the files next to it.
 func TestCopiesSpareThePartsOfAHistory(t *testing.T) {
 	file, backup := stored(t, "one"), stored(t, "two")

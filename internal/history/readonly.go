@@ -90,9 +90,13 @@ func betweenCommits[T any](read func() (T, error)) (T, error) {
 func Owns(name string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool {
 		base, ok := strings.CutSuffix(name, part)
-		info, err := os.Stat(base)
-		return ok && err == nil && info.Mode().IsRegular() && readOnly(base, func(*file) error { return nil }) == nil
+		return ok && isHistory(base)
 	})
+}
+
+func isHistory(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular() && readOnly(name, func(*file) error { return nil }) == nil
 }
 
 // isForeign reports whether a file has contents of another kind than a history, even a damaged one.
