@@ -37,7 +37,7 @@ there is no answer. Write -- before a TEXT in which a word may begin with a dash
 			text := w.in
 			if len(args) > 1 {
 				words := strings.Join(args[1:], " ")
-				if uplink.IsBlank(words) {
+				if line, err := chat.InputLine(words); err == nil && uplink.IsBlank(line) {
 					return usagef("the text is empty")
 				}
 				text = strings.NewReader(words)
