@@ -24,6 +24,11 @@ func asynchronous() []*conform.Check {
 			Title: "An asynchronous client shows messages while it waits for an answer",
 			Hint:  "While the client waits for an answer, it drops all other lines.",
 		},
+		{
+			ID: "client-async-reconnect", Rule: proto.P40, Also: []proto.Rule{proto.P11}, Step: stepExtra, Unrewarded: true, Needs: and(needSync, reconnectID), TestClient: asyncReconnect,
+			Title: "An asynchronous client shows messages after it has connected again",
+			Hint:  "Each connection needs a new thread that reads, with a new reader.",
+		},
 	}
 }
 
@@ -68,4 +73,17 @@ func asyncWaiting(t *conform.ClientT) {
 	p.Send("msg "+t.Name("bob")+" "+first, "privmsg "+t.Name("carol")+" "+second)
 	t.ShowsMeanwhile(from, first, second)
 	p.Send("loginerr " + taken)
+}
+
+// asyncReconnect is [syncsAgain] for a program that sends nothing when it connects.
+func asyncReconnect(t *conform.ClientT) {
+	p := connectedAsync(t)
+	if !showsAtOnce(t, p, len(t.Screen()), t.Text("good morning")) {
+		t.Excuse("the program shows no message right after connecting")
+	}
+	p = connectsAnew(t, p)
+	switchMode(t, p)
+	from, news := len(t.Screen()), t.Text("welcome back")
+	p.Send("msg " + t.Name("bob") + " " + news)
+	t.ShowsMeanwhile(from, news)
 }

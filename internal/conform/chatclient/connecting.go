@@ -153,23 +153,26 @@ func disconnect(t *conform.ClientT) {
 	p.Gone(t.Timeout())
 }
 
-// humanPause is the least time that a person needs between two choices.
-const humanPause = 500 * time.Millisecond
-
 // reconnect wants the second connection to work as well as the first. Other checks judge that one.
 func reconnect(t *conform.ClientT) {
 	p := begin(t)
 	synced := switchMode(t, p)
 	t.NotCrashed("it crashes right after connecting, before the user can disconnect")
 	worked := synced && !p.IsEnded() && !p.PeerHasUnread()
-	t.Choose("disconnect")
-	lastWords(t, p)
-	t.Let(humanPause) // an old thread may still be closing "the" socket
-	if p = accept(t, us+" again"); worked && !t.ByHand() {
+	if p = connectsAnew(t, p); worked && !t.ByHand() {
 		syncsAgain(t, p)
 	} else {
 		switchMode(t, p)
 	}
+}
+
+// connectsAnew makes the program replace a working connection. It pauses as a person would, because
+// an old thread may still close whichever socket is the current one.
+func connectsAnew(t *conform.ClientT, p *conform.Peer) *conform.Peer {
+	t.Choose("disconnect")
+	lastWords(t, p)
+	t.Let(500 * time.Millisecond)
+	return accept(t, us+" again")
 }
 
 // syncsAgain proves that the program writes to a new connection, and reads from it.

@@ -209,7 +209,10 @@ func (c *menuClient) connect() error {
 	case err != nil:
 		return errors.New("could not connect to the server")
 	}
-	c.conn, c.lines, c.early, c.joined = conn, bufio.NewReader(conn), nil, true
+	if !c.joined || !c.has("client-thread-keeps-its-reader") {
+		c.lines = bufio.NewReader(conn)
+	}
+	c.conn, c.early, c.joined = conn, nil, true
 	context.AfterFunc(c.ctx, func() { _ = conn.Close() })
 	return c.switchMode()
 }

@@ -79,6 +79,7 @@ var clientFlaws = []flaw{
 	{"client-thread-waits-for-a-choice", proto.P40, "client-async-typing", "has a thread that collects messages, and shows them after the user's next choice"},
 	{"client-thread-answers-with-messages", proto.P43, "client-async-answer", "has a thread, and takes a message for the answer to a command"},
 	{"client-thread-drops-messages", proto.P82, "client-async-waiting", "has a thread that drops messages while it waits for an answer"},
+	{"client-thread-keeps-its-reader", proto.P40, "client-async-reconnect", "has a thread that reads from the first connection, also after connecting again"},
 }
 
 // clientVariants have no mistake.
