@@ -101,7 +101,7 @@ func Restore(ctx context.Context, name, from string, now time.Time) (messages in
 // replace puts a copy of the history file from in the place of name. Until then, the name of
 // the copy has this ending, and finish may change its contents and rights.
 func replace(ctx context.Context, name, from, ending string, finish func(draft *os.File) error) (messages int64, err error) {
-	if err := replaceable(name); err != nil {
+	if err := errors.Join(replaceable(name), checkParts(name)); err != nil {
 		return 0, err
 	}
 	if !isHalfAside(name) && isHeld(name+Old, "") {
@@ -127,8 +127,7 @@ func replace(ctx context.Context, name, from, ending string, finish func(draft *
 	return messages, syncFolder(filepath.Dir(name))
 }
 
-// replaceable returns an error unless name is missing, or a regular file that can be renamed. No
-// history may have a name that [setAside] takes for one of its parts.
+// replaceable returns an error unless name is missing, or a regular file that can be renamed.
 func replaceable(name string) error {
 	if old, err := os.Lstat(name); err == nil && !old.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file: give the name of a file, not of a link or a folder", name)
@@ -136,6 +135,12 @@ func replaceable(name string) error {
 	if isMounted(name) {
 		return fmt.Errorf("%s is mounted, so it cannot be replaced: mount its folder instead", name)
 	}
+	return nil
+}
+
+// checkParts returns an error if a history has a name that [setAside] takes for a part of name. It opens
+// the parts, so name may not be a file that this program has open (see [lock]).
+func checkParts(name string) error {
 	return besideFile(func(part string) error {
 		for _, other := range []string{name + part, name + Old + part, name + part + Old} {
 			if isHistory(other) {
