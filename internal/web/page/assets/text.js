@@ -1,7 +1,8 @@
 // Functions for texts: links, times, names and control characters.
 
-// Characters that change the text direction could make a link look like another one.
-const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}]+/giu;
+// Characters that change the text direction could make a link look like another one. Phones type
+// typographic quotes, and no space follows Chinese punctuation.
+const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，！？「」]+/giu;
 
 /** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;
@@ -228,7 +229,8 @@ export function hue(name) {
   return (hash >>> 0) % 12;
 }
 
-const wordCharacter = /[A-Za-z0-9]/;
+/** Only letters with a case count. Many other scripts put no space next to a name. */
+const wordCharacter = /[\p{LC}\d]|[\u0300-\u036f]/u;
 
 /**
  * Reports whether the text contains the name as a word.

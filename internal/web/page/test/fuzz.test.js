@@ -68,7 +68,7 @@ const functions = {
       for (const part of href ? chunks(text) : [text]) assert.ok(part.replace(/\p{M}*$/u, "").length <= 200);
     }
   },
-  mentions: (text) => assert.equal(mentions(text, "alice"), text.split(/[^A-Za-z0-9]+/).includes("alice")),
+  mentions: (text) => assert.equal(mentions(text, "alice"), text.split(/(?![\u0300-\u036f])[^\p{LC}\d]/u).includes("alice")),
   messageClasses: (text) => messageClasses({ from: "bob", text, time: new Date(0), state: "sent" }, null, false, "alice"),
   hue: (text) => assert.ok(hue(text) < 12),
   harmless: (text) => assert.doesNotMatch(harmless(text), /[^\P{Cc}\t]|\p{Zl}|\p{Zp}/u),

@@ -34,6 +34,13 @@ test("a link ends before a square bracket that it has not opened", () => {
   }
 });
 
+test("a link ends before typographic punctuation", () => {
+  const link = "https://blåbær.example";
+  for (const around of ["“_”", "„_“", "«_»", "‘_’", "_…", "_。谢谢", "「_」", "_，好"]) {
+    assert.deepEqual(links(around.replace("_", link)), [link], around);
+  }
+});
+
 test("an address with an impossibly long host is no link", () => {
   const long = "漢".repeat(990);
   for (const start of ["http://", "HTTP:////"]) assert.deepEqual(links(start + long), []);
@@ -98,6 +105,10 @@ test("a name counts as mentioned if it is a word of the text", () => {
     [true, true, false, false, false],
   );
   assert.equal(mentions("hi", ""), false);
+  assert.deepEqual(
+    ["jeg kjøper", "perë", "e\u0301per", "«per»", "你好per你好"].map((text) => mentions(text, "per")),
+    [false, false, false, true, true], // Chinese has no spaces between words
+  );
 });
 
 test("day returns Today, Yesterday or the date", () => {
