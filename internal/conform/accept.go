@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -13,6 +14,11 @@ func (t *ClientT) FollowEOFs() {
 	for _, p := range t.peers {
 		p.FollowEOF()
 	}
+}
+
+// HasLeft reports whether every connection so far has ended.
+func (t *ClientT) HasLeft() bool {
+	return !slices.ContainsFunc(t.peers, func(p *Peer) bool { return !p.IsEnded() })
 }
 
 // Accept waits for the program to connect.

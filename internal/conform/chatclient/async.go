@@ -25,9 +25,9 @@ func asynchronous() []*conform.Check {
 			Hint:  "While the client waits for an answer, it drops all other lines.",
 		},
 		{
-			ID: "client-async-reconnect", Rule: proto.P40, Also: []proto.Rule{proto.P11}, Step: stepExtra, Unrewarded: true, Needs: and(needSync, reconnectID), TestClient: asyncReconnect,
-			Title: "An asynchronous client shows messages after it has connected again",
-			Hint:  "Each connection needs a new thread that reads, with a new reader.",
+			ID: "client-async-reconnect", Rule: proto.P40, Also: []proto.Rule{proto.P11}, Step: stepExtra, Unrewarded: true, Needs: and(needRefused, reconnectID), TestClient: asyncReconnect,
+			Title: "An asynchronous client works as before after it has connected again",
+			Hint:  "Each connection needs a new thread, a new reader and writer, and an empty queue of answers.",
 		},
 	}
 }
@@ -86,4 +86,5 @@ func asyncReconnect(t *conform.ClientT) {
 	from, news := len(t.Screen()), t.Text("welcome back")
 	p.Send("msg " + t.Name("bob") + " " + news)
 	t.ShowsMeanwhile(from, news)
+	inStep(t, p)
 }

@@ -72,7 +72,7 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 	}
 	if strings.HasPrefix(name, "careful-early") {
 		connect()
-	} else if name == "careful-probing" {
+	} else if name == "careful-probing" || name == "careful-first-probing-each-time" {
 		if probe, err := net.Dial("tcp", address); err == nil {
 			probe.Close()
 		}
@@ -151,6 +151,7 @@ func TestCarefulClients(t *testing.T) {
 		"careful-probing":                 {"client-login"},
 		"careful-probing-each-time":       {"client-login", "client-reconnect", "client-quit"},
 		"careful-early-probing-each-time": {"client-reconnect"},
+		"careful-first-probing-each-time": {"client-login", "client-reconnect"},
 		"careful-probing-once":            {"client-reconnect"},
 		"careful-early-slow":              {"client-sync"},
 		"careful-asking":                  {"client-login-refused"},

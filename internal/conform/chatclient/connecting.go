@@ -74,6 +74,9 @@ func replaces(t *conform.ClientT, first *conform.Peer) bool {
 		agrees(t, first)
 	}
 	second := arrival(t, us+" again")
+	if first.IsEnded() && t.IsProbe(second) { // then the first may have been one too
+		second = arrival(t, us+" at last")
+	}
 	agrees(t, first)
 	agrees(t, second)
 	if second.IsEnded() || first.IsEnded() || !t.Offers("disconnect") {
@@ -166,12 +169,15 @@ func reconnect(t *conform.ClientT) {
 	}
 }
 
+// humanPause is the least time that a person needs between two choices.
+const humanPause = 500 * time.Millisecond
+
 // connectsAnew makes the program replace a working connection. It pauses as a person would, because
 // an old thread may still close whichever socket is the current one.
 func connectsAnew(t *conform.ClientT, p *conform.Peer) *conform.Peer {
 	t.Choose("disconnect")
 	lastWords(t, p)
-	t.Let(500 * time.Millisecond)
+	t.Let(humanPause)
 	return accept(t, us+" again")
 }
 

@@ -37,14 +37,19 @@ const ask = async command => {
 	}
 })();`
 
-// This client counts as connected until the server has closed its side too.
-func TestDisconnectWaitsForTheServer(t *testing.T) {
-	nodePasses(t, strings.NewReplacer(
-		"if (socket) await ask('inbox');", "",
-		"choice == '1'", "choice == '1' && !socket",
-		"connect(port, host)", "connect(port, host).on('close', () => socket = null)",
-		"socket = void socket?.destroy()", "socket?.end()",
-	).Replace(busy), "client-cmderr")
+// These clients count as connected until their socket has closed. One waits for the server's EOF.
+func TestDisconnectTakesAMoment(t *testing.T) {
+	for _, disconnect := range []string{"socket?.end()", "setTimeout(() => socket?.destroy(), 200)"} {
+		t.Run(disconnect, func(t *testing.T) {
+			nodePasses(t, strings.NewReplacer(
+				"if (socket) await ask('inbox');", "",
+				"await require('timers/promises').setTimeout(200);", "",
+				"choice == '1'", "choice == '1' && !socket",
+				"connect(port, host)", "connect(port, host).on('close', () => socket = null)",
+				"socket = void socket?.destroy()", disconnect,
+			).Replace(busy), "client-cmderr")
+		})
+	}
 }
 
 // racing shows answers as they come, in its own words. Only every second refusal is faster than its menu.

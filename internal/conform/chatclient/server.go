@@ -355,5 +355,6 @@ func connectsAgain(t *conform.ClientT) {
 	}
 	t.Note("The menu must still react, so that the user can connect again.")
 	t.Choose("disconnect")
+	t.Await(humanPause, t.HasLeft) // another thread may close the socket
 	switchMode(t, accept(t, us+" again"))
 }

@@ -215,6 +215,34 @@ while choice := input("> "):
 	}
 }
 
+// An asynchronous client sends no sync, so only a command shows where it writes.
+func TestSecondConnectionWithAThread(t *testing.T) {
+	const threaded = `
+import contextlib, socket, sys, threading
+writer = None
+while choice := input("> "):
+    if choice == "1":
+        conn = socket.create_connection(tuple(sys.argv[2:]))
+        writer = writer if writer and sys.argv[1] == "old writer" else conn
+        threading.Thread(target=list, args=[map(print, conn.makefile())], daemon=True).start()
+    with contextlib.suppress(OSError):
+        if choice == "2":
+            conn.shutdown(socket.SHUT_RDWR)
+        elif choice == "3":
+            writer.sendall(f"login {input('Name: ')}\n".encode())
+`
+	for style, want := range map[string]conform.Status{"correct": conform.Passed, "old writer": conform.Failed} {
+		t.Run(style, func(t *testing.T) {
+			t.Parallel()
+			opts := conform.Options{Programs: started(t, "python3", "-c", threaded, style, "{host}", "{port}"), Only: []string{"client-async-reconnect"}}
+			results := run(t, opts).Results
+			if r := results[len(results)-1]; r.Status != want {
+				t.Error(describe(r))
+			}
+		})
+	}
+}
+
 // A client may offer only the commands that help lists (P-56). Before their step, students must discover them.
 func TestHelpListsTheCommandsOfTheStep(t *testing.T) {
 	for step, want := range map[int]string{6: "inbox", 7: "inbox users", conform.ExtraStep: "inbox joke users"} {
