@@ -73,12 +73,22 @@ const (
 	hesitation = 1500 * time.Millisecond
 )
 
+// BeforeGrant announces an answer that changes what the menu allows, such as `loginok`. The menu may
+// return before another thread handles that answer, so the next choice waits for later output.
+func (t *ClientT) BeforeGrant() {
+	if !t.ByHand() {
+		t.Let(pause)
+		t.grantedAt = len(t.Screen())
+	}
+}
+
 // awaitMenu waits until the program can take the first line of an action. If its prompt is an
 // unfinished line, a finished one means that it is busy. It may pause, or wait for the answer to a
 // query. Node's readline drops what is typed meanwhile.
 func (t *ClientT) awaitMenu() {
 	t.awaitStart()
-	t.Await(reaction, t.hasReacted)
+	t.Await(reaction, func() bool { return t.hasReacted() && len(t.Screen()) > t.grantedAt })
+	t.grantedAt = 0
 	t.awaitRead()
 	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
 		asks := func() bool { return isUnfinished(t.Screen()[t.typedAt:]) }

@@ -25,6 +25,7 @@ type ClientT struct {
 	firstMenu string // its screen before the first key
 	typed     string // the last keys
 	typedAt   int    // the length of its screen at the last key
+	grantedAt int    // the same at an answer whose effect the next choice needs, or 0
 	replied   string // the last keys, if they were the reply to a question
 	// deaf says that it has left a line unread for the whole timeout.
 	deaf bool
@@ -69,7 +70,7 @@ func (t *ClientT) start(listen func(context.Context) (net.Listener, error)) {
 	}
 	started, err := rig.Start(t.ctx, t.opts.Programs, listener, func(text string) { t.log.Add("program", record.Shown, text) })
 	if err == nil {
-		t.rig, t.connected, t.typedAt = started, false, 0
+		t.rig, t.connected, t.typedAt, t.grantedAt = started, false, 0, 0
 	}
 	t.stopIfInterrupted()
 	switch {

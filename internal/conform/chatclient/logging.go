@@ -314,6 +314,7 @@ func beforeModeok(t *conform.ClientT) {
 	asksForSync(t, p)
 	t.Overlook(conform.Habit{Says: "a message taken for the answer to “sync”"})
 	t.Note("Somebody sent messages before the server had read “sync”.")
+	t.BeforeGrant()
 	p.SendParts("msg "+t.Name("bob")+" "+t.Text("good morning")+"\n", "privmsg "+t.Name("carol")+" "+t.Text("psst")+"\n", "modeok\n")
 	inStep(t, p)
 }
@@ -325,6 +326,7 @@ func linesTogether(t *conform.ClientT) {
 	p := begin(t)
 	asksForSync(t, p)
 	t.Note("Three lines arrive in one segment.")
+	t.BeforeGrant()
 	p.SendTogether("msg "+t.Name("bob")+" "+t.Text("good morning"), "msg "+t.Name("carol")+" "+t.Text("hi"), "modeok")
 	inStep(t, p)
 }

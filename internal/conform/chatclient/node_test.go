@@ -88,6 +88,30 @@ func TestAnswerRacesTheMenu(t *testing.T) {
 	nodePasses(t, racing, "client-modeok", "client-login-refused")
 }
 
+// The menu of this client returns at once, and refuses a command until the answer before it has been handled.
+func TestStateChangesAfterTheMenu(t *testing.T) {
+	const gated = `
+const [host, port] = process.argv.slice(1);
+const readline = require('readline/promises');
+const keys = readline.createInterface({input: process.stdin, output: process.stdout, terminal: false});
+let socket, granted = {};
+(async () => {
+	for (;;) {
+		const choice = await keys.question('> ');
+		if (choice == '1') {
+			socket = require('net').connect(port, host).on('error', () => {});
+			readline.createInterface({input: socket}).on('line', line => setTimeout(() => console.log(granted[line] = line), 150));
+			socket.write('sync\n');
+		} else if (choice == '3' && granted.modeok) {
+			socket.write('login ' + await keys.question('Name: ') + '\n');
+		} else if (choice == '5' && granted.loginok) {
+			socket.write('privmsg ' + await keys.question('To: ') + ' ' + await keys.question('Text: ') + '\n');
+		}
+	}
+})();`
+	nodePasses(t, gated, "client-private")
+}
+
 // eventful does not wait for its connection. Its prompt shows the state, and it pauses after a command.
 const eventful = `
 const [host, port] = process.argv.slice(1);

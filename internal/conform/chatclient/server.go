@@ -171,6 +171,7 @@ func switchMode(t *conform.ClientT, p *conform.Peer) (came bool) {
 		within = conform.Silence // if it comes later, p answers it then
 	}
 	if came = readSync(t, p, within); came || !mayBeMissing { // it may have forgotten the line feed, and wait
+		t.BeforeGrant()
 		p.TrySend("modeok\n")
 	}
 	return came
@@ -225,6 +226,7 @@ func requireLogin(t *conform.ClientT) {
 // logIn makes the program log in, and answers.
 func logIn(t *conform.ClientT, p *conform.Peer, answer string) {
 	asksToLogIn(t, p)
+	t.BeforeGrant()
 	reply(t, p, answer)
 }
 

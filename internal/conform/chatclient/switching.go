@@ -250,6 +250,7 @@ func tour(t *conform.ClientT, p *conform.Peer, read func(want string)) {
 	p.Answer(nil) // read must see every line
 	if needsSync {
 		read("sync")
+		t.BeforeGrant()
 		p.Send("modeok")
 	}
 	for _, c := range commands(t) {
@@ -260,7 +261,9 @@ func tour(t *conform.ClientT, p *conform.Peer, read func(want string)) {
 		if line := next(t, p); !manages || line == "" || c.optional && !strings.Contains(strings.ToLower(line), c.line) {
 			return
 		}
-		read(c.line)
+		if read(c.line); c.action == "login" {
+			t.BeforeGrant()
+		}
 		p.TrySend(c.answer + "\n")
 	}
 }
