@@ -169,6 +169,7 @@ func TestStartMendsARefusedLog(t *testing.T) {
 			if !m.say("two").Stored() {
 				t.Fatal(m.h.Disk().Err)
 			}
+			synctest.Wait() // the writer may go on to add the message to the index
 			cached, _ := os.ReadFile(file + "-wal")
 			must(t, unix.Fadvise(int(m.h.LogFile().Fd()), 0, 0, unix.FADV_DONTNEED))
 			if onDisk, _ := os.ReadFile(file + "-wal"); !bytes.Equal(onDisk, cached) || !bytes.Contains(onDisk, []byte("refused")) {
