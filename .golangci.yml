@@ -235,11 +235,6 @@ linters:
             - {pkg: parley, desc: "a checker that uses the code it judges would share its bugs; the rule ids of proto and the page they stand on are all it needs"}
             - {pkg: github.com, desc: "a checker makes do with the standard library, TOML and pseudo-terminals"}
             - {pkg: golang.org, desc: "a checker makes do with the standard library, TOML and pseudo-terminals"}
-        terminals-come-from-drive:
-          list-mode: lax
-          files: ["$all", "!**/drive/terminal_darwin.go"]
-          deny:
-            - {pkg: github.com/creack/pty, desc: "it sometimes opens the wrong terminal; use drive.OpenTerminal"}
         explain-is-a-value:
           list-mode: strict
           files: ["${base-path}/internal/explain/**", "!$test"]

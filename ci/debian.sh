@@ -48,8 +48,6 @@ need strace strace          # compares the answers of the history with its syncs
 need tmux tmux              # a second terminal for the chat
 need tshark tshark           # captures and the dissector are held to it
 need luac5.4 lua5.4          # newer versions of Wireshark have this Lua
-need node nodejs            # checks the page
-need npm npm                # installs the checks
 need chromium chromium      # shows the page
 need openssl openssl        # creates certificates
 need pebble pebble          # issues certificates by ACME

@@ -22,9 +22,6 @@ while read -r package target; do
 	# On a busy machine, the known inputs may take all the time. Then a number of inputs is the limit.
 	if fuzz "$time" && { grep -q execs: "$log" || fuzz 2000x; }; then
 		echo "$package $target: $(grep -o 'execs: [0-9]*' "$log" | tail -n 1 || echo 'NOT FUZZED: only known inputs ran')"
-	elif grep -q 'context deadline exceeded' "$log" && ! grep -Eq 'Failing input|panic:' "$log"; then
-		# Before Go 1.27 the end of -fuzztime itself can be reported as a failure: go.dev/issue/75804.
-		echo "$package $target: no finding (ended by go.dev/issue/75804)"
 	else
 		cat "$log"
 		status=1

@@ -3,8 +3,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'; then
-	echo "the page was NOT checked: that needs node 20 or later, and this is $(node --version 2>&1)" >&2
+if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)'; then
+	echo "the page was NOT checked: that needs Node.js 26 or later, and this is $(node --version 2>&1)" >&2
 	exit 1
 fi
 cmp -s internal/web/page/package-lock.json bin/page/node_modules/.of && exit 0

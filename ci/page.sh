@@ -7,5 +7,5 @@ mkdir -p build
 ci/node.sh
 bin/page/node_modules/.bin/tsc -p internal/web/page
 (cd internal/web/page && ../../../bin/page/node_modules/.bin/biome ci --error-on-warnings .)
-node --test internal/web/page/test/*.test.js >build/page.tap || { cat build/page.tap; exit 1; }
+node --test --test-reporter=tap internal/web/page/test/*.test.js >build/page.tap || { cat build/page.tap; exit 1; }
 grep -E '^# (tests|pass|fail) ' build/page.tap

@@ -75,9 +75,10 @@ func (b *build) image() ([]byte, error) {
 // layOut returns the files of an OCI layout.
 func (b *build) layOut(image v1.Image) (tree, error) {
 	dir := filepath.Join(b.scratch, b.name()+".oci")
-	index := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{
+	index := mutate.AppendManifests(empty.Index, mutate.IndexAddendum{
+		Add:         image,
 		Annotations: map[string]string{"org.opencontainers.image.ref.name": "parley:" + b.version},
-	}})
+	})
 	if _, err := layout.Write(dir, index); err != nil {
 		return nil, err
 	}

@@ -12,11 +12,10 @@ import (
 	"syscall"
 	"testing"
 
+	"charm.land/cvt"
 	"github.com/charmbracelet/x/ansi"
-	"github.com/charmbracelet/x/vt"
+	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
-
-	"parley/internal/conform/drive"
 )
 
 // console is parley in a pseudo-terminal, with an emulator that shows its screen.
@@ -26,14 +25,14 @@ type console struct {
 	pty     *os.File
 
 	mu     sync.Mutex // guards the rest
-	screen *vt.Emulator
+	screen *cvt.Emulator
 	output bytes.Buffer
 }
 
 // newConsole starts parley with 110 columns and 24 rows. setting is a variable and its value.
 func newConsole(t *testing.T, setting string, args ...string) *console {
 	t.Helper()
-	c := &console{t: t, program: exec.Command("parley", args...), screen: vt.NewEmulator(110, 24)}
+	c := &console{t: t, program: exec.Command("parley", args...), screen: cvt.NewEmulator(110, 24)}
 	c.screen.RegisterCsiHandler('r', func(margins ansi.Params) bool { // the emulator would panic at the next scroll
 		bottom, _, _ := margins.Param(1, 0)
 		return bottom > c.screen.Height()
@@ -60,7 +59,7 @@ func newConsole(t *testing.T, setting string, args ...string) *console {
 // Only a controlling terminal sends signals.
 func startInTerminal(t *testing.T, program *exec.Cmd, controlling bool) *os.File {
 	t.Helper()
-	ours, theirs, err := drive.OpenTerminal()
+	ours, theirs, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}

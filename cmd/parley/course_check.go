@@ -123,9 +123,10 @@ func (w world) project(args []string) (*progress.Project, conform.Target, error)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, "", err
 	}
-	p := &progress.Project{Folder: folder, Course: cmp.Or(c, course.Default()), Screen: progress.Screen{
+	p := &progress.Project{
+		Folder: folder, Course: cmp.Or(c, course.Default()),
 		Out: w.out, Log: w.err, Terminal: w.terminal(w.out) != nil, Text: w.textOptions(w.out, textFlags{}),
-	}}
+	}
 	if len(args) == 0 {
 		return p, p.Current(), nil
 	}

@@ -73,8 +73,8 @@ commands. The exit code is 1 if there is a problem.`,
 
 // splitTarget splits [NAME@][HOST[:PORT]].
 func splitTarget(target string) (name, host, port string) {
-	if at := strings.LastIndex(target, "@"); at >= 0 {
-		name, target = target[:at], target[at+1:]
+	if before, after, ok := strings.CutLast(target, "@"); ok {
+		name, target = before, after
 	}
 	host, port, _ = net.SplitHostPort(wire.WithPort(target, proto.DefaultPort)) // an error shows as an unknown host
 	return name, cmp.Or(host, "localhost"), port

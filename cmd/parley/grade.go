@@ -208,7 +208,7 @@ func judgeWith(w world) grade.Checker {
 		if code <= exitFailed || text == "" { // the report says the rest
 			return "", nil
 		}
-		at := strings.LastIndex(text, errorPrefix)
-		return text[:at], errors.New(strings.TrimSpace(text[at+len(errorPrefix):]))
+		warnings, reason, _ := strings.CutLast(text, errorPrefix)
+		return warnings, errors.New(strings.TrimSpace(reason))
 	}
 }

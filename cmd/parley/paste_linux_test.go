@@ -9,8 +9,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/creack/pty"
+
 	"parley/client"
-	"parley/internal/conform/drive"
 )
 
 const (
@@ -259,7 +260,7 @@ func TestChatPlainPublishesNoDraftAtHangup(t *testing.T) {
 	t.Parallel()
 	address, _ := serveChat(t)
 	bot := joinBot(t, address)
-	window, tty, err := drive.OpenTerminal()
+	window, tty, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/internal/conform/drive"
+	"github.com/creack/pty"
+
 	"parley/internal/terminal"
 )
 
@@ -25,7 +26,7 @@ func TestCommandsLeaveNoPaste(t *testing.T) {
 		{"sum 127.0.0.1:1", "2+3", "connect"},
 		{"sum " + sums, "2+3\ngame over", "5"},
 	} {
-		keyboard, stdin, err := drive.OpenTerminal()
+		keyboard, stdin, err := pty.Open()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +68,7 @@ func serveOneSum(t *testing.T) string {
 
 // On a busy machine, our own reader may start late. That is no end of the paste.
 func TestLateReaderLeavesNoPaste(t *testing.T) {
-	keyboard, stdin, err := drive.OpenTerminal()
+	keyboard, stdin, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,9 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
-
-	"parley/internal/conform/drive"
 )
 
 // shell is a terminal with a shell, into which a test types.
@@ -35,7 +34,7 @@ var prompt = regexp.MustCompile("\x1e(.+)\x1e")
 
 func newShell(t *testing.T) *shell {
 	// A shell reads ahead in a pipe and would take the input of its commands.
-	keyboard, stdin, err := drive.OpenTerminal()
+	keyboard, stdin, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"parley/internal/conform/drive"
+	"github.com/creack/pty"
+
 	"parley/internal/control"
 	"parley/internal/history"
 )
@@ -33,7 +34,7 @@ func TestHangup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "said.db")
 	jokes := filepath.Join(t.TempDir(), "jokes")
 	os.WriteFile(jokes, []byte("old"), 0o600)
-	terminal, tty, err := drive.OpenTerminal()
+	terminal, tty, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}

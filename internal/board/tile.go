@@ -117,8 +117,8 @@ func (t *tile) show(verb proto.Verb, answer []byte) {
 
 // fault adds a broken rule, or moves it to the end.
 func (t *tile) fault(rule proto.Rule, text string) {
-	if i := strings.LastIndexByte(text, '"'); i >= 0 {
-		text = "a line" + text[i+1:] // a quoted line could be a message without its command
+	if _, rest, quotes := strings.CutLast(text, `"`); quotes {
+		text = "a line" + rest // a quoted line could be a message without its command
 	}
 	t.Faults = append(slices.DeleteFunc(t.Faults, func(f fault) bool { return f.Rule == rule }), fault{rule, text})
 }

@@ -90,7 +90,7 @@ type usage struct {
 func look() (all usage) {
 	for _, process := range processes() {
 		stat, _ := os.ReadFile(process + "/stat") // it may have ended
-		_, rest, _ := bytes.Cut(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" "))
+		_, rest, _ := bytes.CutLast(stat, []byte(") "))
 		fields := strings.Fields(string(rest))
 		const threads, resident = 17, 21 // see proc_pid_stat(5); the fields begin with the state
 		if len(fields) > resident {

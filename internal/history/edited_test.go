@@ -303,8 +303,7 @@ func TestFutureIsPruned(t *testing.T) {
 			}
 			_, saved := h.Store(fmt.Appendf(nil, "msg bob %d\n", restart), 1)
 			saved.Stored()
-			time.Sleep(history.PruneEvery + time.Second) //nolint:forbidigo // in a bubble
-			synctest.Wait()
+			synctest.Sleep(history.PruneEvery + time.Second)
 			block, err := h.Page(t.Context(), nil, proto.Page{N: 1000}, h.Newest())
 			if err != nil {
 				t.Fatal(err)
@@ -339,8 +338,7 @@ func TestPastIsNotPruned(t *testing.T) {
 			}
 			_, saved := h.Store(fmt.Appendf(nil, "msg bob %s\n", start.text), 1)
 			saved.Stored()
-			time.Sleep(2 * history.PruneEvery) //nolint:forbidigo // in a bubble
-			synctest.Wait()
+			synctest.Sleep(2 * history.PruneEvery)
 			block, err := h.Page(t.Context(), nil, proto.Page{N: 10}, h.Newest())
 			if _, lines, _ := strings.Cut(string(block), "\n"); err != nil || !strings.HasPrefix(texts(lines), "yesterday") {
 				t.Errorf("%s: %q, %v", start.text, lines, err)

@@ -165,8 +165,7 @@ func TestPrunedIsAGap(t *testing.T) {
 			time.Sleep(history.PruneEvery) //nolint:forbidigo // in a bubble
 			_, saved := h.Store([]byte("msg bob 5\n"), 1)
 			saved.Stored()
-			time.Sleep(history.PruneEvery + time.Second) //nolint:forbidigo // in a bubble
-			synctest.Wait()
+			synctest.Sleep(history.PruneEvery + time.Second)
 			look(h, "at once", int64(len(strings.Fields(want))))
 		})
 		h, err := history.Open(history.Options{File: file, Now: func() time.Time { return time.Now().Add(-time.Hour) }})

@@ -92,8 +92,7 @@ func TestDeletedFileCanBeSaved(t *testing.T) {
 		m := open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&logged, nil))})
 		m.say("one").Stored()
 		must(t, os.Remove(file))
-		time.Sleep(5 * time.Second) //nolint:forbidigo // the time of a synctest bubble
-		synctest.Wait()
+		synctest.Sleep(5 * time.Second)
 		advice := regexp.MustCompile(`copy_from=(\S+)`).FindAllStringSubmatch(logged.String(), -1)
 		if len(advice) != 1 {
 			t.Fatalf("the server says: %s", &logged)

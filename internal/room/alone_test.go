@@ -32,7 +32,7 @@ func (d *slowDisk) Append([]byte, int) (first proto.Stamp, kept, waits bool) {
 func TestEndedSendersAreForgotten(t *testing.T) {
 	now := time.Unix(0, 0)
 	out := room.Outside{Now: func() time.Time { return now }, Post: func(f func()) { f() }}
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
 	disk := new(slowDisk)
 	r := room.NewAlone(out, disk)
 	var all []weak.Pointer[room.Member]
@@ -65,7 +65,7 @@ func TestWaitingSendersHoldNoBlocks(t *testing.T) {
 		return int(stats.HeapAlloc)
 	}
 	now, line := time.Unix(0, 0), []byte("msg "+strings.Repeat("x", 16_000)+"\n")
-	opts := &session.Options{Limits: session.Limits{MaxLine: proto.MaxLine}, InboxLimit: 1, InboxBytes: 1 << 20}
+	opts := &session.Options{MaxLine: proto.MaxLine, InboxLimit: 1, InboxBytes: 1 << 20}
 	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(slowDisk))
 	var sender, listener room.Member
 	for _, m := range []*room.Member{&sender, &listener} {
@@ -92,7 +92,7 @@ func (p *patient) InTurn(answer func()) { p.turns = append(p.turns, answer) }
 
 // crowd returns the first two of thousands of members.
 func crowd(c room.Conn) (first, second *room.Member) {
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
 	r := room.NewAlone(room.Outside{Now: time.Now}, new(past))
 	all := make([]room.Member, 2000)
 	for i := range all {
@@ -110,7 +110,7 @@ func output(m *room.Member) string { return string(bytes.Join(m.Output(make([][]
 func TestListCountsAtOnce(t *testing.T) {
 	n := new(nodes)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(time.Now(), []byte("users\nusers\n"))
 	if n.replies[0](); m.Queued() == 0 {
 		t.Error("nothing is queued")
@@ -160,7 +160,7 @@ func TestLostListIsNotAwaited(t *testing.T) {
 // Rules: P-11, P-90
 func TestLinesBeforeACloseWaitForTheLoop(t *testing.T) {
 	now := time.Unix(0, 0)
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
 	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(past))
 	var amy, bob room.Member
 	amy.Join(r, conn{}, opts, new(session.Stats))
@@ -191,7 +191,7 @@ func TestLongInboxesTakeTurns(t *testing.T) {
 					m.Proceed(time.Now())
 				}
 			}
-			m.Join(r, c, &session.Options{Limits: session.Limits{MaxLine: 100}, InboxLimit: 200, InboxBytes: 1 << 20}, new(session.Stats))
+			m.Join(r, c, &session.Options{MaxLine: 100, InboxLimit: 200, InboxBytes: 1 << 20}, new(session.Stats))
 			receive("sync\n")
 			m.Deliver(hub.NewBlock([]byte(strings.Repeat("msg bob x\n", 200)), 200)) // few bytes, but many lines
 			if receive("async\ninbox\n"); output(m) != "modeok\nmodeok\n" || len(c.turns) != 1 {

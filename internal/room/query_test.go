@@ -64,7 +64,7 @@ func TestTurnsAreGivenBack(t *testing.T) {
 				Post: func(f func()) { posted = append(posted, f) },
 				Go:   func(f func()) { outside = append(outside, f) },
 			}
-			opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+			opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
 			m := new(room.Member)
 			m.Join(room.NewAlone(out, p), conn{}, opts, new(session.Stats))
 			m.Receive(now, []byte("history\n"))
@@ -113,7 +113,7 @@ func TestNoTurnInTime(t *testing.T) {
 	run := func(f func()) { tasks = append(tasks, f) }
 	now := time.Unix(0, 0)
 	out := room.Outside{Now: func() time.Time { return now }, Post: run, Go: run}
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
 	m := new(room.Member)
 	m.Join(room.NewAlone(out, new(crowded)), conn{}, opts, new(session.Stats))
 	m.Receive(now, []byte("history\n"))
@@ -162,7 +162,7 @@ func TestEOFBehindASlowQuery(t *testing.T) {
 func closeBehindASearch(behind string) (got string, left bool) {
 	posted := make(chan func(), 1)
 	out := room.Outside{Now: time.Now, Post: func(f func()) { posted <- f }, Go: func(f func()) { go f() }}
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}, CanSearch: true}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, CanSearch: true}
 	m := new(room.Member)
 	m.Join(room.NewAlone(out, new(endless)), conn{}, opts, new(session.Stats))
 	defer m.Closing()
@@ -193,7 +193,7 @@ func TestManyQueriesBeforeEOF(t *testing.T) {
 		later := func(f func()) { tasks = append(tasks, f) }
 		m, now := new(room.Member), time.Now()
 		out := room.Outside{Now: func() time.Time { return now }, Post: later, Go: later}
-		m.Join(room.NewAlone(out, new(past)), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Join(room.NewAlone(out, new(past)), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 		m.Receive(now, append(bytes.Repeat([]byte("history\n"), 8000), last...))
 		for m.EOF(now); len(tasks) > 0; tasks = tasks[1:] {
 			tasks[0]()
@@ -232,7 +232,7 @@ func TestStalledRead(t *testing.T) {
 				m.Proceed(now)
 			}
 		}
-		m.Join(room.NewAlone(out, p), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}, new(session.Stats))
+		m.Join(room.NewAlone(out, p), conn{}, &session.Options{MaxLine: 100, OutboxLimit: 1000}, new(session.Stats))
 		m.Receive(now, []byte("history\nmsg bye\n"))
 		(<-outside)() // the wait for the turn
 		proceed()

@@ -24,7 +24,7 @@ func (u *urged) Urge() { u.calls++ }
 func TestOnlyPrivateMessagesUrge(t *testing.T) {
 	now := time.Unix(0, 0)
 	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(past))
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 1000}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
 	var sender, recipient room.Member
 	var to urged
 	sender.Join(r, conn{}, opts, new(session.Stats))

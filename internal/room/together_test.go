@@ -56,7 +56,7 @@ func TestOneReadWaitsOnce(t *testing.T) {
 	n := new(nodes)
 	var m room.Member
 	out := room.Outside{Now: func() time.Time { return now }}
-	m.Join(room.NewTogether(out, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(out, n, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(now, []byte("users\nusers\ninbox\nusers\ninbox\n"))
 	m.Receive(now, []byte("users\ninbox\n"))
 	for len(n.replies) > 0 {
@@ -76,7 +76,7 @@ func TestOneReadWaitsOnce(t *testing.T) {
 func TestListWaitsAgainForLostNames(t *testing.T) {
 	n, c := new(nodes), new(patient)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{MaxLine: 100, OutboxLimit: 100}, new(session.Stats))
 	m.Receive(time.Now(), []byte("users\n"))
 	n.replies[0]()
 	n.unnamed = true
@@ -96,7 +96,7 @@ func TestListWaitsAgainForLostNames(t *testing.T) {
 func TestModeChangesAfterTheWait(t *testing.T) {
 	n := new(nodes)
 	var m room.Member
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}, InboxLimit: 1, InboxBytes: 100}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 100, InboxLimit: 1, InboxBytes: 100}
 	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, opts, new(session.Stats))
 	for i, line := range []string{"sync\n", "async\nasync\ninbox\n"} {
 		if m.Receive(time.Now(), []byte(line)); len(n.replies) != i+1 {
@@ -118,7 +118,7 @@ func TestModeChangesAfterTheWait(t *testing.T) {
 func TestInboxWaitsForItsTurn(t *testing.T) {
 	n, c := new(nodes), new(patient)
 	var m room.Member
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 100}
 	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, opts, new(session.Stats))
 	m.Receive(time.Now(), []byte("inbox\n"))
 	if n.replies[0](); output(&m) != "" || len(c.turns) != 1 {
@@ -144,7 +144,7 @@ func TestLeaveWhileTheModeWaits(t *testing.T) {
 	var m room.Member
 	var posted []func()
 	n, out := new(nodes), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 100}
 	m.Join(room.NewTogether(out, n, nil), conn{}, opts, new(session.Stats))
 	m.Receive(time.Now(), []byte("sync\n"))
 	n.replies[0]()
@@ -168,7 +168,7 @@ func TestSyncOutlastsTheEnd(t *testing.T) {
 	var m room.Member
 	var posted []func()
 	n, out := new(nodes), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 100}
 	m.Join(room.NewTogether(out, n, nil), conn{}, opts, new(session.Stats))
 	m.Receive(time.Now(), []byte("sync\n"))
 	m.EOF(time.Now())
@@ -195,7 +195,7 @@ func (n *nodes) Drop(*hub.Member) { n.dropped = true }
 func TestEndedMemberIsNotARecipient(t *testing.T) {
 	n := new(nodes)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(time.Now(), []byte("msg hi\n"))
 	if m.Expel(session.Kicked, proto.CmdKicked); !n.dropped {
 		t.Error("the cluster still delivers to it")
@@ -209,7 +209,7 @@ func TestEndedMemberIsNotARecipient(t *testing.T) {
 func TestQueryAfterEOFIsProbed(t *testing.T) {
 	n := new(nodes)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now, Go: func(func()) {}}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now, Go: func(func()) {}}, n, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(time.Now(), []byte("history\nmsg hi\n"))
 	m.EOF(time.Now())
 	m.Probe()
@@ -244,7 +244,7 @@ func TestEndedMemberStopsJoining(t *testing.T) {
 func TestLostNameEndsTheSessionAtOnce(t *testing.T) {
 	n := new(nodes)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(time.Now(), []byte("msg hi\nlogin bob\n"))
 	if m.NameLost(); !n.dropped || m.State() != session.Draining {
 		t.Errorf("dropped: %v, state %v", n.dropped, m.State())
@@ -255,7 +255,7 @@ func TestLostNameEndsTheSessionAtOnce(t *testing.T) {
 func TestListsOfAClusterTakeTurns(t *testing.T) {
 	n, c := new(nodes), new(patient)
 	var m room.Member
-	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(room.Outside{Now: time.Now}, n, nil), c, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(time.Now(), []byte("users\n"))
 	if n.replies[0](); output(&m) != "" || len(c.turns) != 1 {
 		t.Errorf("%q and %d turns", output(&m), len(c.turns))
@@ -280,7 +280,7 @@ func (*slow) Leave(_ *hub.Member, reply func()) { reply() }
 // closedEarly returns a member that has closed in order while its messages wait for the cluster.
 func closedEarly(now time.Time, memory *session.Memory, rest string) (*room.Member, *slow) {
 	m, s := new(room.Member), new(slow)
-	opts := &session.Options{Limits: session.Limits{MaxLine: 100, Memory: memory}}
+	opts := &session.Options{MaxLine: 100, Memory: memory}
 	m.Join(room.NewTogether(room.Outside{Now: func() time.Time { return now }}, s, nil), conn{}, opts, new(session.Stats))
 	m.Receive(now, []byte("msg one\n"))
 	m.Receive(now, []byte(rest))
@@ -360,7 +360,7 @@ func TestEndedMemberStopsWaitingForOtherNodes(t *testing.T) {
 		var m room.Member
 		var posted []func()
 		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }, Go: func(func()) {}}
-		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 		m.Receive(time.Now(), []byte(line))
 		m.Lost(time.Now())
 		m.Closing()
@@ -381,7 +381,7 @@ func TestBrokenMemberStopsWaitingForOtherNodes(t *testing.T) {
 		var m room.Member
 		var posted []func()
 		l, out := new(leaver), room.Outside{Now: time.Now, Post: func(f func()) { posted = append(posted, f) }}
-		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Join(room.NewTogether(out, l, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 		m.Receive(time.Now(), []byte(line))
 		m.Broken(time.Now())
 		m.EOF(time.Now())
@@ -401,7 +401,7 @@ func TestBrokenMemberStopsWaitingForOtherNodes(t *testing.T) {
 func TestOnlyQueriesWaitToAnswer(t *testing.T) {
 	for line, want := range map[string]bool{"inbox\n": true, "users\n": true, "msg hi\n": false, "login bob\n": false} {
 		var m room.Member
-		m.Join(room.NewTogether(room.Outside{Now: time.Now}, new(slow), nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+		m.Join(room.NewTogether(room.Outside{Now: time.Now}, new(slow), nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 		if m.Receive(time.Now(), []byte(line)); m.WaitsToAnswer() != want {
 			t.Errorf("%q: want %v", line, want)
 		}
@@ -415,7 +415,7 @@ func TestQueryStopsWaitingForOtherNodes(t *testing.T) {
 	n, now, begun := new(nodes), time.Unix(0, 0), 0
 	var m room.Member
 	out := room.Outside{Now: func() time.Time { return now }, Go: func(func()) { begun++ }}
-	m.Join(room.NewTogether(out, n, nil), conn{}, &session.Options{Limits: session.Limits{MaxLine: 100}}, new(session.Stats))
+	m.Join(room.NewTogether(out, n, nil), conn{}, &session.Options{MaxLine: 100}, new(session.Stats))
 	m.Receive(now, []byte("history\nusers\n"))
 	m.EOF(now)
 	m.Probe()
@@ -448,7 +448,7 @@ func TestReplyHoldsNoMessage(t *testing.T) {
 	for _, lines := range []string{"msg hi\n", "login amy\nprivmsg bob hi\n"} {
 		var m room.Member
 		q := new(queueing)
-		opts := &session.Options{Limits: session.Limits{MaxLine: 100, OutboxLimit: 100}}
+		opts := &session.Options{MaxLine: 100, OutboxLimit: 100}
 		m.Join(room.NewTogether(room.Outside{Now: time.Now}, q, nil), conn{}, opts, new(session.Stats))
 		if m.Receive(time.Now(), []byte(lines)); q.reply == nil {
 			t.Fatalf("%q has not reached the cluster: %q", lines, output(&m))

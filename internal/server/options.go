@@ -86,25 +86,21 @@ const (
 // Defaults returns the default options.
 func Defaults() Options {
 	return Options{
-		Admin:     Off,
-		Board:     Off,
-		Listen:    fmt.Sprintf(":%d", proto.DefaultPort),
-		TLSListen: DefaultTLS,
-		Sum:       fmt.Sprintf(":%d", proto.DefaultSumPort),
-		Options: session.Options{
-			Limits: session.Limits{
-				MaxLine:      proto.MaxLine,
-				IdleTimeout:  time.Hour,
-				WriteTimeout: 10 * time.Second,
-				OutboxLimit:  1 << 20,
-			},
-			SpamRate:   10,
-			SpamBlock:  10 * time.Second,
-			InboxLimit: 1000,
-			InboxBytes: 1 << 20,
-			Jokes:      ParseJokes(jokes),
-		},
-		PeerTimeout: 20 * time.Second,
+		Admin:        Off,
+		Board:        Off,
+		Listen:       fmt.Sprintf(":%d", proto.DefaultPort),
+		TLSListen:    DefaultTLS,
+		Sum:          fmt.Sprintf(":%d", proto.DefaultSumPort),
+		MaxLine:      proto.MaxLine,
+		IdleTimeout:  time.Hour,
+		WriteTimeout: 10 * time.Second,
+		OutboxLimit:  1 << 20,
+		SpamRate:     10,
+		SpamBlock:    10 * time.Second,
+		InboxLimit:   1000,
+		InboxBytes:   1 << 20,
+		Jokes:        ParseJokes(jokes),
+		PeerTimeout:  20 * time.Second,
 
 		HistoryBackupEvery: 24 * time.Hour,
 	}

@@ -219,7 +219,7 @@ func (silentRoom) Ask(a Ask) (Reply, bool) {
 // A session without unhandled lines holds no memory for answers.
 func TestIdleHoldsNoAnswers(t *testing.T) {
 	now := time.Unix(0, 0)
-	opts := &Options{Limits: Limits{MaxLine: 100, OutboxLimit: 1000}, SpamRate: 1}
+	opts := &Options{MaxLine: 100, OutboxLimit: 1000, SpamRate: 1}
 	var s Session
 	s.Init(now, silentRoom{}, opts, new(Stats))
 	for _, line := range []string{"stamp\n", "msg one\n", "msg refused\n", "help\n"} {

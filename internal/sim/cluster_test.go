@@ -112,7 +112,7 @@ func (s *server) Write(line []byte) (int, error) {
 func (c *chat) start(name string) *server {
 	s := &server{chat: c, name: name, mail: make(chan struct{}, 1), over: make(chan struct{})}
 	s.opts = session.Options{
-		Limits:     session.Limits{MaxLine: 200, OutboxLimit: 1 << 20},
+		MaxLine: 200, OutboxLimit: 1 << 20,
 		InboxLimit: 1000, InboxBytes: 1 << 20, Jokes: []string{"ha"},
 	}
 	go s.loop()
@@ -152,7 +152,7 @@ func runCluster(t *testing.T, choices []byte) (broke *violation, story []string)
 }
 
 func newChat(choices []byte) *chat {
-	c := &chat{tape: tape{bytes: choices}, began: time.Now()}
+	c := &chat{bytes: choices, began: time.Now()}
 	c.nats = newFakeNATS(byte(c.choose(256)), []string{"", "one", "two", "three"}[c.choose(4)], c.took)
 	for _, name := range []string{"one", "two", "three"} {
 		c.nodes = append(c.nodes, c.start(name))
@@ -306,8 +306,7 @@ func (c *chat) act() {
 
 // pass lets time pass: the others go on meanwhile.
 func pass(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // in a bubble
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 // disturb cuts a node off or takes NATS away, or ends that. It may end it soon.

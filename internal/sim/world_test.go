@@ -90,9 +90,7 @@ func newWorld(choices []byte) *world {
 	w := &world{tape: tape{bytes: choices}, now: time.Unix(1_800_000_000, 0), held: map[string][]tenure{}}
 	size := w.choose(4)
 	w.opts = session.Options{
-		Limits: session.Limits{
-			MaxLine: 64, IdleTimeout: time.Hour, WriteTimeout: 10 * time.Second, OutboxLimit: 1 << 20,
-		},
+		MaxLine: 64, IdleTimeout: time.Hour, WriteTimeout: 10 * time.Second, OutboxLimit: 1 << 20,
 		SpamBlock: 10 * time.Second, InboxLimit: 1000, InboxBytes: 1 << 20, CanSearch: true, Jokes: []string{"ha"},
 	}
 	switch size {

@@ -10,7 +10,7 @@ import (
 func TestQueueMatchesTheory(t *testing.T) {
 	for _, load := range []float64{0.3, 0.6, 0.9} {
 		const service = 1000.0
-		out := scenario{Nodes: 1, Users: 1, Rate: load * 1e6 / service, Duration: 250, model: model{NATS: service}}.simulate()
+		out := scenario{Nodes: 1, Users: 1, Rate: load * 1e6 / service, Duration: 250, NATS: service}.simulate()
 		mean := 0.0
 		for _, delay := range out.delays {
 			mean += delay / float64(len(out.delays))
@@ -41,7 +41,7 @@ func TestBusyMatchesFormula(t *testing.T) {
 
 // TestBurstsAreLater compares bursts with single lines at the same average rate.
 func TestBurstsAreLater(t *testing.T) {
-	s := scenario{Nodes: 2, Users: 1000, Rate: 150, Duration: 600, model: model{Publish: 200, Block: 100, Write: 4, NATS: 100}}
+	s := scenario{Nodes: 2, Users: 1000, Rate: 150, Duration: 600, Publish: 200, Block: 100, Write: 4, NATS: 100}
 	calm := s.simulate()
 	s.Bursty = true
 	bursty := s.simulate()

@@ -68,7 +68,7 @@ func (m *model) tab() *tab { return m.tabOf(m.Current) }
 func (m *model) tabOf(conv *chat.Conversation) *tab {
 	t := m.tabs[conv]
 	if t == nil {
-		t = &tab{pane: pane{span: conv.Span, rows: m.entryRows}}
+		t = &tab{span: conv.Span, rows: m.entryRows}
 		m.tabs[conv] = t
 	}
 	t.height = m.paneHeight

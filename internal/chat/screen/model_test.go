@@ -15,9 +15,9 @@ import (
 	"unicode"
 
 	tea "charm.land/bubbletea/v2"
+	"charm.land/cvt"
 	"github.com/charmbracelet/colorprofile"
 	"github.com/charmbracelet/x/ansi"
-	"github.com/charmbracelet/x/vt"
 
 	"parley/client"
 	"parley/internal/chat"
@@ -295,7 +295,7 @@ func TestRandomUse(t *testing.T) {
 
 // foreground returns the colour in which a terminal shows a style, or nil for its own.
 func foreground(s style) color.Color {
-	terminal := vt.NewEmulator(2, 1)
+	terminal := cvt.NewEmulator(2, 1)
 	terminal.WriteString(s.of("x"))
 	return terminal.CellAt(0, 0).Style.Fg
 }

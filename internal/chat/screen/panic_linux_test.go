@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/charmbracelet/x/ansi"
+	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
 
 	"parley/client"
-	"parley/internal/conform/drive"
 )
 
 // bubbletea catches panics only in goroutines that it starts. This one is in the uplink's.
@@ -26,7 +26,7 @@ func TestPanicRestoresTerminal(t *testing.T) {
 	}
 	child := exec.Command(os.Args[0], "-test.run", t.Name(), "-test.timeout", "1m")
 	child.Env = append(os.Environ(), "CHAT_PANICS=1", "TERM=xterm")
-	terminal, tty, err := drive.OpenTerminal()
+	terminal, tty, err := pty.Open()
 	if err != nil {
 		t.Fatal(err)
 	}

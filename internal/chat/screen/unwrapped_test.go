@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
+	"charm.land/cvt"
 	"github.com/charmbracelet/x/ansi"
-	"github.com/charmbracelet/x/vt"
 )
 
 type recorded struct {
@@ -79,7 +79,7 @@ func TestLastRowIsErased(t *testing.T) {
 // A frame for the old size may reach a terminal that has just grown. Its scroll region must not
 // outlast the next whole frame.
 func TestOldScrollRegionMovesNoRow(t *testing.T) {
-	screen := vt.NewEmulator(60, 12)
+	screen := cvt.NewEmulator(60, 12)
 	go io.Copy(io.Discard, screen) // answers to queries
 	defer screen.InputPipe().(io.Closer).Close()
 	var out bytes.Buffer

@@ -278,7 +278,7 @@ func TestLostInboxIsAGap(t *testing.T) {
 	for last, answer := range map[proto.Verb]string{proto.Joke: "|> joke|joke ha", proto.Inbox: "|> inbox|inbox 0"} {
 		run(t, []string{first + answer + "|> users|close", help + login}, func(t *testing.T, u *uplink.Uplink) {
 			for _, verb := range []proto.Verb{proto.Sync, proto.Async, last} {
-				u.Send(&uplink.Request{Command: proto.Command{Verb: verb}})
+				u.Send(&uplink.Request{Verb: verb})
 			}
 			reach(t, u, uplink.Waiting)
 			reach(t, u, uplink.Connecting)
@@ -336,7 +336,7 @@ func TestSlowLinkGetsAnAnswer(t *testing.T) {
 func TestSlowLinkGetsALongLine(t *testing.T) {
 	line := "@5 2026-11-22T16:49:00.123Z msg eve " + strings.Repeat("x", 60000)
 	run(t, []string{greeting + "|crawl|> search word|search 1|" + line}, func(t *testing.T, u *uplink.Uplink) {
-		u.Send(&uplink.Request{Command: proto.Command{Verb: proto.Search, Text: []byte("word")}})
+		u.Send(&uplink.Request{Verb: proto.Search, Text: []byte("word")})
 		if err := next[uplink.Answer](t, u).Err; err != nil {
 			t.Error(err)
 		}
@@ -347,7 +347,7 @@ func TestSlowLinkGetsALongLine(t *testing.T) {
 func TestSilenceDuringHistory(t *testing.T) {
 	run(t, []string{greeting}, func(t *testing.T, u *uplink.Uplink) {
 		began := time.Now()
-		u.Send(&uplink.Request{Command: proto.Command{Verb: proto.History}})
+		u.Send(&uplink.Request{Verb: proto.History})
 		if reach(t, u, uplink.Waiting); time.Since(began) > 2*uplink.DefaultTimeout {
 			t.Errorf("it took %v to notice that the server hangs", time.Since(began))
 		}

@@ -97,7 +97,7 @@ func TestGapSurvivesABrokenCatchUp(t *testing.T) {
 func TestLoginBehindAFailedMessageIsTried(t *testing.T) {
 	run(t, []string{"close", taken + "|> login zed|loginok"}, func(t *testing.T, u *uplink.Uplink) {
 		say(u, false, "a")
-		u.Send(&uplink.Request{Command: proto.Command{Verb: proto.Login, Name: []byte("zed")}})
+		u.Send(&uplink.Request{Verb: proto.Login, Name: []byte("zed")})
 		if a, login := next[uplink.Answer](t, u), next[uplink.Answer](t, u); a.Err == nil || login.Err != nil {
 			t.Errorf("got %v and %v", a.Err, login.Err)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
 
 	"parley/internal/conform"
@@ -53,10 +54,11 @@ func growStack(n int) byte {
 	return frame[n/2]
 }
 
-// The garbage collector moves a stack when it shrinks it.
+// The garbage collector moves a stack when it shrinks it. Before creack/pty 1.1.25, a program could then get
+// /dev/pts/0, which may be the user's own terminal.
 func TestTerminalOpensWhileTheStackMoves(t *testing.T) {
 	open := func() *os.File {
-		ours, theirs, err := drive.OpenTerminal()
+		ours, theirs, err := pty.Open()
 		if err != nil {
 			t.Fatal(err)
 		}

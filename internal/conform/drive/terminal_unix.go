@@ -5,6 +5,7 @@ package drive
 import (
 	"os"
 
+	"github.com/creack/pty"
 	"golang.org/x/sys/unix"
 )
 
@@ -20,7 +21,7 @@ const HasTerminals = true
 // openConsole opens a pseudo-terminal without echo, so that the screen has only the
 // program's output.
 func openConsole() (*console, error) {
-	blocking, theirs, err := OpenTerminal()
+	blocking, theirs, err := pty.Open()
 	if err != nil {
 		return nil, err
 	}

@@ -70,7 +70,7 @@ type Rig struct {
 
 // Start starts a program that connects to listener, which the rig then owns.
 func Start(ctx context.Context, programs Programs, listener net.Listener, shown func(string)) (*Rig, error) {
-	r := &Rig{Address: reachable(listener.Addr()), listener: listener, Screen: Screen{changed: make(chan struct{}, 1)}}
+	r := &Rig{Address: reachable(listener.Addr()), listener: listener, changed: make(chan struct{}, 1)}
 	program, err := programs.Start(ctx, r.Address, func(text string) {
 		shown(text)
 		r.show(text)
