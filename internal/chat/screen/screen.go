@@ -56,7 +56,7 @@ func Run(ctx context.Context, opts Options) error {
 	helpers.Go(func() {
 		// Deferred, so that a panic also waits until the terminal is restored.
 		defer program.Wait()
-		defer program.Quit()
+		defer program.Send(tea.Quit()) // program.Quit does nothing before the program has started
 		m.Uplink.Run(running)
 	})
 	suspended := make(chan os.Signal, 1)
