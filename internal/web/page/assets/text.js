@@ -1,8 +1,13 @@
 // Functions for texts: links, times, names and control characters.
 
+// A browser would take a dash or an emoji for a part of the host, and the link would lead elsewhere.
+const host = /[\p{L}\p{M}\p{N}_.:@%[\]-]+/u;
+
 // Characters that change the text direction could make a link look like another one. Phones type
-// typographic quotes, and no space follows Chinese punctuation.
-const url = /https?:\/\/[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，！？「」]+/giu;
+// typographic quotes, and no space follows Chinese punctuation. An apostrophe has a letter after it.
+const inPath = /[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，；！？「」『』（）【】《》]|’(?=\p{L})/u;
+
+const url = new RegExp(`https?://${host.source}(?:[/?#](?:${inPath.source})*)?`, "giu");
 
 /** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;

@@ -35,9 +35,16 @@ test("a link ends before a square bracket that it has not opened", () => {
 });
 
 test("a link ends before typographic punctuation", () => {
-  const link = "https://blåbær.example";
-  for (const around of ["“_”", "„_“", "«_»", "‘_’", "_…", "_。谢谢", "「_」", "_，好"]) {
-    assert.deepEqual(links(around.replace("_", link)), [link], around);
+  for (const link of ["https://blåbær.example", "https://a.example/L’Été"]) {
+    for (const around of "“_” „_“ «_» ‘_’ _… _。谢谢 「_」 _，好 （_） 【_】 《_》 『_』 _；好".split(" ")) {
+      assert.deepEqual(links(around.replace("_", link)), [link], around);
+    }
+  }
+});
+
+test("a symbol does not become part of a host", () => {
+  for (const link of ["https://a.example", "http://[::1]:1380", "https://हिन्दी.example"]) {
+    for (const after of ["—see", "😀", ",see", "’s"]) assert.deepEqual(links(link + after), [link], after);
   }
 });
 
