@@ -37,7 +37,7 @@ there is no answer. Write -- before a TEXT in which a word may begin with a dash
 			text := w.in
 			if len(args) > 1 {
 				words := strings.Join(args[1:], " ")
-				if line, err := chat.InputLine(words); err == nil && uplink.IsBlank(line) {
+				if !hasText(words) {
 					return usagef("the text is empty")
 				}
 				text = strings.NewReader(words)
@@ -57,6 +57,16 @@ there is no answer. Write -- before a TEXT in which a word may begin with a dash
 	f.register(cmd.Flags())
 	cmd.Flags().StringVar(&to, "private", "", "send only to this `name`; needs NAME@")
 	return abandonable(cmd)
+}
+
+// hasText reports whether [sendLines] would send or refuse any line of words.
+func hasText(words string) bool {
+	for line := range strings.Lines(words) {
+		if line, err := chat.InputLine(line); err != nil || !uplink.IsBlank(line) {
+			return true
+		}
+	}
+	return false
 }
 
 // sendLines sends each line after the server has accepted the previous one.
