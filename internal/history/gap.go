@@ -53,6 +53,8 @@ func (l *Log) markGap() {
 			_ = errors.Join(mark.Sync(), mark.Close(), syncFolder(filepath.Dir(name))) // the disk may be what fails
 		}
 		l.marked = err == nil || errors.Is(err, fs.ErrExist)
+	} else if info, err := os.Lstat(name); err == nil && info.Size() > 0 {
+		l.marked = false // the file is somebody else's
 	} else {
 		err := os.Remove(name)
 		l.marked = err != nil && !errors.Is(err, fs.ErrNotExist)

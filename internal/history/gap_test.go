@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,6 +47,20 @@ func TestGapOfALockedFile(t *testing.T) {
 			t.Error("the mark stays although the file has the gap")
 		}
 	})
+}
+
+// A file with the mark's name may be somebody's copy. It also leaves no place for a mark.
+//
+// Rules: X-7
+func TestOnlyAnEmptyMarkIsRemoved(t *testing.T) {
+	file := stored(t, "one")
+	must(t, os.WriteFile(file+"-gap", []byte("a copy"), 0o600))
+	if head := since(t, file, 1); !strings.HasSuffix(head, " gap") {
+		t.Errorf("got %q", head)
+	}
+	if _, err := os.Stat(file + "-gap"); err != nil {
+		t.Error(err)
+	}
 }
 
 // A server that is killed leaves the mark only while messages are not stored.
