@@ -139,11 +139,11 @@ func replaceable(name string) error {
 }
 
 // checkParts returns an error if a history has a name that [setAside] takes for a part of name. It opens
-// the parts, so name may not be a file that this program has open (see [lock]).
+// the parts, so name may not be a file that this program has open (see [lock]). A link might lead to one.
 func checkParts(name string) error {
 	return besideFile(func(part string) error {
 		for _, other := range []string{name + part, name + Old + part, name + part + Old} {
-			if isHistory(other) {
+			if info, err := os.Lstat(other); err == nil && info.Mode().IsRegular() && isHistory(other) {
 				return fmt.Errorf("the history %s has the name of a part of %s: rename one of them", other, name)
 			}
 		}

@@ -154,16 +154,19 @@ func TestNoWritesWithoutTheIndexOfTheLog(t *testing.T) {
 }
 
 // If the server opened and closed its -shm file, it would lose its locks. A reader would then empty that file.
-func TestRefusedBackupKeepsTheLocks(t *testing.T) {
-	file, log := stored(t, "one"), make(firstLines, 10)
-	open(t, history.Options{File: file, Backup: file, BackupEvery: time.Hour, Log: slog.New(slog.NewTextHandler(log, nil))})
-	log.await(t, "could not back up")
-	shared, err := os.Open(file + "-shm")
-	must(t, err)
-	defer shared.Close()
-	lock := unix.Flock_t{Type: unix.F_WRLCK}
-	must(t, unix.FcntlFlock(shared.Fd(), unix.F_OFD_GETLK, &lock))
-	if lock.Type == unix.F_UNLCK {
-		t.Error("SQLite has no lock on its -shm file")
+func TestBackupKeepsTheLocks(t *testing.T) {
+	for ending, outcome := range map[string]string{"": "could not back up", ".copy": "backed up"} {
+		file, log := stored(t, "one"), make(firstLines, 10)
+		must(t, os.Symlink(file+"-shm", file+".copy-shm"))
+		open(t, history.Options{File: file, Backup: file + ending, BackupEvery: time.Hour, Log: slog.New(slog.NewTextHandler(log, nil))})
+		log.await(t, outcome)
+		shared, err := os.Open(file + "-shm")
+		must(t, err)
+		lock := unix.Flock_t{Type: unix.F_WRLCK}
+		must(t, unix.FcntlFlock(shared.Fd(), unix.F_OFD_GETLK, &lock))
+		must(t, shared.Close())
+		if lock.Type == unix.F_UNLCK {
+			t.Errorf("%s: SQLite has no lock on its -shm file", outcome)
+		}
 	}
 }
