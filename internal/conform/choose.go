@@ -172,11 +172,8 @@ func (t *ClientT) awaitField(f field) {
 	t.awaitRead()
 	_, promptless := t.run.promptlessFields.Load(f)
 	asks := func() bool { return promptless || !isUnfinished(t.firstMenu) || isUnfinished(t.Screen()[t.typedAt:]) }
-	unanswered := func(p *Peer) bool { // some checks answer no query, so the question cannot come
-		_, came := p.Peek()
-		return came
-	}
-	if t.awaitPrompt(pause, asks); !asks() && !t.rig.HasEnded() && !slices.ContainsFunc(t.peers, unanswered) {
+	t.awaitPrompt(pause, asks)
+	if !asks() && !t.rig.HasEnded() && !t.owesAnswer() { // some checks answer no query, so the question cannot come
 		t.run.promptlessFields.Store(f, true)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -158,15 +159,46 @@ func (t *ClientT) serve() {
 	}
 }
 
-// awaitQuiet waits until the program has shown nothing for d.
+// awaitQuiet waits until the program has shown nothing for d, and has finished its work.
 func (t *ClientT) awaitQuiet(d time.Duration) {
 	ctx, cancel := t.within(maxTimeouts*t.opts.Timeout + d)
 	defer cancel()
 	for before, typedAt := -1, 0; before != len(t.Screen()) || typedAt != t.typedAt; { // a reply takes time
 		t.failIfEndless(ctx.Err() != nil)
 		before, typedAt = len(t.Screen()), t.typedAt
-		t.await(d, func() bool { return before != len(t.Screen()) })
+		shows := func() bool { return before != len(t.Screen()) }
+		if !t.await(d, shows) && t.awaitWork(shows) {
+			t.await(pause, shows) // its last output may be on its way
+		}
 	}
+}
+
+// maxSpins is how often in a run the checker waits in vain for the end of a program's work. Then it
+// assumes a loop that polls without a pause.
+const maxSpins = 5
+
+// awaitWork waits while the program works and shows nothing, and reports whether it had to wait. Silence
+// alone proves little: Java loads classes for its first time stamp, and a busy machine prolongs that.
+func (t *ClientT) awaitWork(shows func() bool) (waited bool) {
+	program, ok := t.rig.Program.(interface{ IsWorking() bool })
+	end := t.Clock() + hesitation
+	for ok && t.run.spins.Load() < maxSpins && !t.owesAnswer() && !shows() && program.IsWorking() {
+		if t.Clock() > end {
+			t.run.spins.Add(1)
+			break
+		}
+		t.await(pause, shows)
+		waited = true
+	}
+	return waited
+}
+
+// owesAnswer reports whether a command of the program is still unread.
+func (t *ClientT) owesAnswer() bool {
+	return slices.ContainsFunc(t.peers, func(p *Peer) bool {
+		_, came := p.Peek()
+		return came
+	})
 }
 
 // How many of a program's last lines a report has.

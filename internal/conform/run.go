@@ -90,8 +90,9 @@ type run struct {
 	fence    atomic.Pointer[Fence]
 	eof      eofWatch
 
-	promptless       atomic.Bool // a client's first menu has ended with a line feed, so later starts do not wait
-	promptlessFields sync.Map    // the same for each field
+	promptless       atomic.Bool  // a client's first menu has ended with a line feed, so later starts do not wait
+	promptlessFields sync.Map     // the same for each field
+	spins            atomic.Int32 // how often a client has not finished its work; see maxSpins
 
 	mu      sync.Mutex // guards all below
 	results map[string]Result

@@ -88,19 +88,21 @@ func TestAnswerRacesTheMenu(t *testing.T) {
 	nodePasses(t, racing, "client-modeok", "client-login-refused")
 }
 
-// The menu of this client returns at once, and refuses a command until the answer before it has been handled.
-func TestStateChangesAfterTheMenu(t *testing.T) {
-	const gated = `
+// gated has a menu that returns at once, and refuses a command until the answer before it has been handled.
+const gated = `
 const [host, port] = process.argv.slice(1);
 const readline = require('readline/promises');
 const keys = readline.createInterface({input: process.stdin, output: process.stdout, terminal: false});
 let socket, granted = {};
+const grant = line => console.log(granted[line] = line);
+const later = then => setTimeout(then, 150);
+const work = (then, end = Date.now() + 600) => Date.now() < end ? setImmediate(work, then, end) : then();
 (async () => {
 	for (;;) {
 		const choice = await keys.question('> ');
 		if (choice == '1') {
 			socket = require('net').connect(port, host).on('error', () => {});
-			readline.createInterface({input: socket}).on('line', line => setTimeout(() => console.log(granted[line] = line), 150));
+			readline.createInterface({input: socket}).on('line', line => { HANDLE });
 			socket.write('sync\n');
 		} else if (choice == '3' && granted.modeok) {
 			socket.write('login ' + await keys.question('Name: ') + '\n');
@@ -109,7 +111,17 @@ let socket, granted = {};
 		}
 	}
 })();`
-	nodePasses(t, gated, "client-private")
+
+// Java may work that long for its first time stamp, because it loads classes.
+func TestStateChangesAfterTheMenu(t *testing.T) {
+	for name, handle := range map[string]string{
+		"sleeps":         "later(() => grant(line))",
+		"works":          "work(() => grant(line))",
+		"echoes, works":  "console.log('Server:', line); work(() => grant(line))",
+		"works for ever": "grant(line); work(null, Infinity)",
+	} {
+		t.Run(name, func(t *testing.T) { nodePasses(t, strings.Replace(gated, "HANDLE", handle, 1), "client-private") })
+	}
 }
 
 // eventful does not wait for its connection. Its prompt shows the state, and it pauses after a command.
