@@ -124,6 +124,7 @@ program has clients, tools, and a checker for other people's programs.`,
 	}
 	root.AddCommand(newVersion(w))
 	root.SetVersionTemplate("{{.Version}}\n")
+	root.SetUsageTemplate(usageTemplate())
 	root.Flags().Bool("version", false, "print the version")
 	root.SetFlagErrorFunc(w.refuseFlags)
 	completeDefaults(root)

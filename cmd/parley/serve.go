@@ -61,7 +61,7 @@ environment overrides the file.`,
 	usage := []string{"Usage:\n  {{.UseLine}}\n", "Examples:\n{{.Example}}\n"}
 	for _, group := range f.groups() {
 		cmd.Flags().AddFlagSet(group)
-		usage = append(usage, group.Name()+":\n"+group.FlagUsages())
+		usage = append(usage, group.Name()+":\n"+flagUsages(group))
 	}
 	cmd.SetUsageTemplate(strings.Join(usage, "\n"))
 	f.settings.flags = cmd.Flags()
