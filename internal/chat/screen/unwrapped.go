@@ -69,7 +69,8 @@ var known = &unicode.RangeTable{R16: []unicode.Range16{
 	{Lo: 0x0e01, Hi: 0x0e5b, Stride: 1}, // Thai
 	{Lo: 0x1e00, Hi: 0x1fff, Stride: 1}, // Vietnamese, Greek
 	{Lo: 0x2010, Hi: 0x205e, Stride: 1}, // punctuation
-	{Lo: 0x2190, Hi: 0x25ff, Stride: 1}, // arrows, lines, shapes
+	{Lo: 0x2190, Hi: 0x2426, Stride: 1}, // arrows, mathematics; Unicode 16 added three behind these
+	{Lo: 0x2440, Hi: 0x25ff, Stride: 1}, // lines, shapes
 }}
 
 func isDoubtful(r rune) bool { return !unicode.Is(known, r) }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode"
 
 	tea "charm.land/bubbletea/v2"
 	"charm.land/cvt"
@@ -27,10 +28,23 @@ func (still) Init() tea.Cmd                         { return tea.Quit }
 func (s still) Update(tea.Msg) (tea.Model, tea.Cmd) { return s, nil }
 func (s still) View() tea.View                      { return s.frame }
 
-// tmux 3.3 gives no cell to the first character, and tmux 3.6 gives two to the others.
+// tmux 3.3 gives no cell to the first two characters, and tmux 3.6 gives two to the others.
 func TestUnknownCharactersMoveNoRow(t *testing.T) {
-	for _, unknown := range []string{"\U0001e030", "\u270c", "a\u0cf3"} {
+	for _, unknown := range []string{"\u2427", "\U0001e030", "\u270c", "a\u0cf3"} {
 		isAnchored(t, unknown)
+	}
+}
+
+// The ranges of known have gaps. If a new Go fills one, older terminals do not know that character.
+func TestKnownCharactersAreOld(t *testing.T) {
+	count := 0
+	for r := range rune(0x10000) {
+		if unicode.IsGraphic(r) && !isDoubtful(r) {
+			count++
+		}
+	}
+	if count != 3133 {
+		t.Errorf("known has %d characters in Unicode %s: take the new ones out", count, unicode.Version)
 	}
 }
 
