@@ -129,11 +129,9 @@ func (m *model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	return m, cmd
 }
 
-// suspend also turns mode 2027 on again afterwards, which bubbletea omits.
 func (m *model) suspend(s suspension) tea.Cmd {
 	m.away = true // the messages of that time come at once, and most are never shown
-	again := tea.RawMsg{Msg: chat.If(m.Method == ansi.GraphemeWidth, ansi.SetModeUnicodeCore)}
-	return tea.Exec(s, func(error) tea.Msg { return again })
+	return tea.Exec(s, nil)
 }
 
 // adapt applies news about the terminal.
