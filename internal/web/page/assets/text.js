@@ -1,11 +1,11 @@
 // Functions for texts: links, times, names and control characters.
 
 // A browser would take a dash or an emoji for a part of the host, and the link would lead elsewhere.
-const host = /[\p{L}\p{M}\p{N}_.:@%[\]-]+/u;
+const host = /[\p{L}\p{M}\p{N}\u200c_.:@%[\]-]+/u;
 
 // Characters that change the text direction could make a link look like another one. Phones type
 // typographic quotes, and no space follows Chinese punctuation. An apostrophe has a letter after it.
-const inPath = /[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，；！？「」『』（）【】《》]|’(?=\p{L})/u;
+const inPath = /[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，；！？「」『』（）【】《》]|['’](?=\p{L})/u;
 
 const url = new RegExp(`https?://${host.source}(?:[/?#](?:${inPath.source})*)?`, "giu");
 
