@@ -88,6 +88,9 @@ func (t *ClientT) BeforeGrant() {
 func (t *ClientT) awaitMenu() {
 	t.awaitStart()
 	t.Await(reaction, func() bool { return t.hasReacted() && len(t.Screen()) > t.grantedAt })
+	if t.grantedAt > 0 {
+		defer t.awaitFollowUp()
+	}
 	t.grantedAt = 0
 	t.awaitRead()
 	if t.rig.Last == "" && !t.run.promptless.Load() { // a welcome may come long before the first menu
@@ -108,6 +111,15 @@ func (t *ClientT) awaitMenu() {
 	t.prefixed = t.prefixed || !prompts()
 	t.changed = t.changed || !prompts()
 	t.promptless = t.promptless || !prompts()
+}
+
+// awaitFollowUp answers the queries that a program sends because of a grant, and waits for the rest of its work.
+func (t *ClientT) awaitFollowUp() {
+	const queries = 3 // inbox, users and help
+	for n := 0; n < queries && t.owesAnswer(); n++ {
+		t.serve()
+		t.awaitQuiet(pause)
+	}
 }
 
 // prompt returns the unfinished line at the end of the first menu, or "". For a program with questions,

@@ -182,7 +182,10 @@ const maxSpins = 5
 func (t *ClientT) awaitWork(shows func() bool) (waited bool) {
 	program, ok := t.rig.Program.(interface{ IsWorking() bool })
 	end := t.Clock() + hesitation
-	for ok && t.run.spins.Load() < maxSpins && !t.owesAnswer() && !shows() && program.IsWorking() {
+	for ok && t.run.spins.Load() < maxSpins && !shows() && program.IsWorking() {
+		if t.owesAnswer() || t.HasConnected() { // it may poll for our answer, and give up
+			break
+		}
 		if t.Clock() > end {
 			t.run.spins.Add(1)
 			break

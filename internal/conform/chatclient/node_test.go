@@ -1,7 +1,10 @@
 package chatclient_test
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -102,7 +105,9 @@ const work = (then, end = Date.now() + 600) => Date.now() < end ? setImmediate(w
 		const choice = await keys.question('> ');
 		if (choice == '1') {
 			socket = require('net').connect(port, host).on('error', () => {});
-			readline.createInterface({input: socket}).on('line', line => { HANDLE });
+			readline.createInterface({input: socket}).on('line', line => {
+				if (line == 'modeok' || line == 'loginok') { HANDLE }
+			});
 			socket.write('sync\n');
 		} else if (choice == '3' && granted.modeok) {
 			socket.write('login ' + await keys.question('Name: ') + '\n');
@@ -118,9 +123,30 @@ func TestStateChangesAfterTheMenu(t *testing.T) {
 		"sleeps":         "later(() => grant(line))",
 		"works":          "work(() => grant(line))",
 		"echoes, works":  "console.log('Server:', line); work(() => grant(line))",
+		"asks, works":    `console.log('Server:', line); work(() => { socket.write('users\n'); work(() => grant(line)) }, Date.now() + 100)`,
 		"works for ever": "grant(line); work(null, Infinity)",
 	} {
 		t.Run(name, func(t *testing.T) { nodePasses(t, strings.Replace(gated, "HANDLE", handle, 1), "client-private") })
+	}
+}
+
+// This client connects at its start, and polls for the answer without a pause.
+func TestPollingClientGetsItsAnswer(t *testing.T) {
+	const polling = `
+const [host, port] = process.argv.slice(1);
+console.log('Connecting...');
+let answer, end = Date.now() + 4000;
+require('net').connect(port, host).on('error', () => {}).on('data', data => answer = data).write('sync\n');
+(function poll() {
+	if (!answer && Date.now() < end) return setImmediate(poll);
+	if (!answer) require('fs').writeFileSync(MARK, '');
+	process.stdout.write('> ');
+	require('readline').createInterface({input: process.stdin}).on('line', () => process.stdout.write('> '));
+})();`
+	mark := filepath.Join(t.TempDir(), "gave-up")
+	nodePasses(t, strings.Replace(polling, "MARK", strconv.Quote(mark), 1), "client-connect")
+	if _, err := os.Stat(mark); err == nil {
+		t.Error("the client has waited 4 s in vain")
 	}
 }
 
