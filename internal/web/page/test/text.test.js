@@ -35,7 +35,12 @@ test("a link ends before a square bracket that it has not opened", () => {
 });
 
 test("a link ends before typographic punctuation", () => {
-  for (const link of ["https://blåbær.example", "https://a.example/L’Été", "https://a.example/Moore's_law", "https://نامه\u200cای.example"]) {
+  for (const link of [
+    "https://blåbær.example",
+    "https://a.example/L’Été",
+    "https://a.example/Moore's_law",
+    "https://نامه\u200cای.example",
+  ]) {
     for (const around of "“_” „_“ «_» ‘_’ _… _。谢谢 「_」 _，好 （_） 【_】 《_》 『_』 _；好".split(" ")) {
       assert.deepEqual(links(around.replace("_", link)), [link], around);
     }
