@@ -84,7 +84,7 @@ func Numbers() []Number {
 		{"X-5", []string{"100", "1,000", "0"}, nil, extension},
 		{"X-6", []string{"1 MiB", "0"}, nil, extension},
 		{"X-8", []string{"0"}, nil, extension},
-		{"X-10", []string{"100", "32", "20,000", "5 s", "0.5 s"}, nil, extension},
+		{"X-10", []string{"100", "32", "20,000", "5 s", "0.5 s", "64 KiB"}, nil, extension},
 		{"X-12", []string{"16", "256"}, nil, operator},
 		{"X-13", []string{"30 s"}, nil, "The server's tests cover it with a simulated clock."},
 	}
