@@ -90,6 +90,21 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 	t.Survives()
 }
 
+// leavesAfterRefusal finds a server that notes a name before it checks it, and frees that name at the end.
+func leavesAfterRefusal(t *conform.ServerT, alice, bob, carol *conform.Peer) {
+	t.Note("Alice asks for bob's name again, and disconnects. Bob still has it.")
+	login(alice, bob.Name, inUse)
+	alice.Leave()
+	t.Let(conform.Silence)
+	carol.Send("login " + bob.Name)
+	carol.Expect(conform.Exactly(inUse).Because(func(got string) string {
+		if got == "loginok" {
+			return "when a client disconnects after a refused login, it frees the name that this client wanted"
+		}
+		return ""
+	}))
+}
+
 func nameFreeInAnyState(t *conform.ServerT) {
 	alice := t.Connect("alice")
 	alice.PassOver(isMessage)

@@ -434,6 +434,9 @@ func failedLoginChangesNothing(t *conform.ServerT) {
 	if strings.HasPrefix(answer(t, carol), "loginerr") {
 		login(carol, t.Name("dave"), "loginok")
 	}
+	if t.Step() >= leavesFrom {
+		leavesAfterRefusal(t, alice, bob, carol)
+	}
 }
 
 // raceRounds is how often to repeat a race, because the time between checking and taking

@@ -45,12 +45,15 @@ class Client(socketserver.StreamRequestHandler):
         time.sleep({"share names": 0.3, "share names and stay": 60}.get(slip, 0))
         with lock:
             clients.remove(self)
+            if slip == "free the wanted name" and hasattr(self, "owner"):
+                self.owner.name = "nobody"
     def answer(self, command, rest=""):
         if command == "login":
             self.is_bad = not rest.isalnum() and slip != "take any name" or self.is_bad and slip == "keep the flag"
             if self.is_bad:
                 return "loginerr incorrect username format"
             for owner in (c for c in clients if c.name == rest and not rest.startswith("user") and not slip.startswith("share")):
+                self.owner = owner
                 if slip == "replace the owner":
                     clients.remove(owner)
                 return "loginerr username already in use"
@@ -221,6 +224,7 @@ func TestSlipsThatShowLater(t *testing.T) {
 		{"alter private texts", "text-signs"},
 		{"alter private texts", "text-beyond"},
 		{"keep the flag", "failed-login-changes-nothing"},
+		{"free the wanted name", "failed-login-changes-nothing"},
 		{"replace the owner", "failed-login-changes-nothing"},
 	} {
 		t.Run(c.slip+" "+c.id, func(t *testing.T) {
