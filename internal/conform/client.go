@@ -163,11 +163,16 @@ func (t *ClientT) serve() {
 func (t *ClientT) awaitQuiet(d time.Duration) {
 	ctx, cancel := t.within(maxTimeouts*t.opts.Timeout + d)
 	defer cancel()
+	patience := hesitation                                                             // for all its work, or a loop that shows a clock would never be quiet
 	for before, typedAt := -1, 0; before != len(t.Screen()) || typedAt != t.typedAt; { // a reply takes time
 		t.failIfEndless(ctx.Err() != nil)
 		before, typedAt = len(t.Screen()), t.typedAt
 		shows := func() bool { return before != len(t.Screen()) }
-		if !t.await(d, shows) && t.awaitWork(shows) {
+		if t.await(d, shows) {
+			continue
+		}
+		if waited := t.awaitWork(patience, shows); waited > 0 {
+			patience -= waited
 			t.await(pause, shows) // its last output may be on its way
 		}
 	}
@@ -177,21 +182,21 @@ func (t *ClientT) awaitQuiet(d time.Duration) {
 // assumes a loop that polls without a pause.
 const maxSpins = 5
 
-// awaitWork waits while the program works and shows nothing, and reports whether it had to wait. Silence
+// awaitWork waits while the program works and shows nothing, and returns how long that took. Silence
 // alone proves little: Java loads classes for its first time stamp, and a busy machine prolongs that.
-func (t *ClientT) awaitWork(shows func() bool) (waited bool) {
+func (t *ClientT) awaitWork(within time.Duration, shows func() bool) (waited time.Duration) {
 	program, ok := t.rig.Program.(interface{ IsWorking() bool })
-	end := t.Clock() + hesitation
+	began := t.Clock()
 	for ok && t.run.spins.Load() < maxSpins && !shows() && program.IsWorking() {
 		if t.owesAnswer() || t.HasConnected() { // it may poll for our answer, and give up
 			break
 		}
-		if t.Clock() > end {
+		if waited >= within {
 			t.run.spins.Add(1)
 			break
 		}
 		t.await(pause, shows)
-		waited = true
+		waited = t.Clock() - began
 	}
 	return waited
 }

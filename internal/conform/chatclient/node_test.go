@@ -124,6 +124,7 @@ func TestStateChangesAfterTheMenu(t *testing.T) {
 		"works":          "work(() => grant(line))",
 		"echoes, works":  "console.log('Server:', line); work(() => grant(line))",
 		"asks, works":    `console.log('Server:', line); work(() => { socket.write('users\n'); work(() => grant(line)) }, Date.now() + 100)`,
+		"shows a clock":  "grant(line); work(null, Infinity); globalThis.clock ??= setInterval(console.log, 1000, 'tick')",
 		"works for ever": "grant(line); work(null, Infinity)",
 	} {
 		t.Run(name, func(t *testing.T) { nodePasses(t, strings.Replace(gated, "HANDLE", handle, 1), "client-private") })
