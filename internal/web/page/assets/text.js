@@ -1,11 +1,11 @@
 // Functions for texts: links, times, names and control characters.
 
 // A browser would take a dash or an emoji for a part of the host, and the link would lead elsewhere.
-const host = /[\p{L}\p{M}\p{N}\u200c_.:@%[\]-]+/u;
+const host = /(?:[\p{L}\p{M}\p{N}\u200c_:@%[\]-]|\.(?!\.))+/u;
 
 // Characters that change the text direction could make a link look like another one. Phones type
-// typographic quotes, and no space follows Chinese punctuation. An apostrophe has a letter after it.
-const inPath = /[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，；！？「」『』（）【】《》]|['’](?=\p{L})/u;
+// typographic quotes, and no space follows Chinese punctuation. An apostrophe has more of the path after it.
+const inPath = /[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，；！？「」『』（）【】《》]|['’](?=[\p{L}\p{N}_])/u;
 
 const url = new RegExp(`https?://${host.source}(?:[/?#](?:${inPath.source})*)?`, "giu");
 
@@ -154,7 +154,8 @@ function trimLink(link) {
 function address(link) {
   if (link.length > longestLink || longHost.test(link)) return "";
   try {
-    return new URL(link).href;
+    const { href, username, password } = new URL(link);
+    return username || password ? "" : href; // these can look like a host
   } catch {
     return "";
   }

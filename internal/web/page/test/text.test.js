@@ -20,6 +20,7 @@ test("only http and https become links", () => {
     "www.a.example",
     "https://",
     "http:///",
+    "https://a.example\u141fx@b.example/", // it seems to lead to the first host
   ]) {
     assert.deepEqual(links(text), [], text);
   }
@@ -39,6 +40,7 @@ test("a link ends before typographic punctuation", () => {
     "https://blåbær.example",
     "https://a.example/L’Été",
     "https://a.example/Moore's_law",
+    "https://a.example/N'_Roses_of_'09",
     "https://نامه\u200cای.example",
   ]) {
     for (const around of "“_” „_“ «_» ‘_’ _… _。谢谢 「_」 _，好 （_） 【_】 《_》 『_』 _；好".split(" ")) {
@@ -49,7 +51,7 @@ test("a link ends before typographic punctuation", () => {
 
 test("a symbol does not become part of a host", () => {
   for (const link of ["https://a.example", "http://[::1]:1380", "https://हिन्दी.example"]) {
-    for (const after of ["—see", "😀", ",see", "’s"]) assert.deepEqual(links(link + after), [link], after);
+    for (const after of ["—see", "😀", ",see", "...see", "’s"]) assert.deepEqual(links(link + after), [link], after);
   }
 });
 
