@@ -253,7 +253,7 @@ func givenNameSkipsTaken(t *conform.ServerT) {
 
 func nameFormat(t *conform.ServerT) {
 	alice := t.Connect("alice")
-	for i, bad := range []string{"_", "-", ".", "!", "@", ":", "'"} {
+	for i, bad := range []string{"_", "-", ".", "!", "@", ":", "'", ",", "|"} {
 		name := t.Name("al" + bad + "ice")
 		alice.Send("login " + name)
 		alice.Expect(conform.Exactly(badFormat).Because(func(got string) string {
