@@ -149,7 +149,7 @@ func (v *visitor) answered() {
 const httpLinger = time.Second / 2
 
 // CloseWrite ends the connection, and does not return. Only Go's HTTP server calls it, after a request
-// that is too long. That server would then sleep with the place, even if others need it.
+// that is too long or lacks its body. That server would then sleep with the place, even if others need it.
 func (v *visitor) CloseWrite() error {
 	v.unused.track(v, http.StateIdle)
 	_ = v.Patient.CloseWrite() // an error shows at the read
