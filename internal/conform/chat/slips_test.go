@@ -49,6 +49,8 @@ class Client(socketserver.StreamRequestHandler):
                 self.owner.name = "nobody"
     def answer(self, command, rest=""):
         if command == "login":
+            if slip.startswith("allow "):
+                rest = rest.replace(slip[-1], "")
             self.is_bad = not rest.isalnum() and slip != "take any name" or self.is_bad and slip == "keep the flag"
             if self.is_bad:
                 return "loginerr incorrect username format"
@@ -223,6 +225,8 @@ func TestSlipsThatShowLater(t *testing.T) {
 		{"need two words", "privmsg-whole-text"},
 		{"alter private texts", "text-signs"},
 		{"alter private texts", "text-beyond"},
+		{"allow ,", "name-format"},
+		{"allow |", "name-format"},
 		{"keep the flag", "failed-login-changes-nothing"},
 		{"free the wanted name", "failed-login-changes-nothing"},
 		{"replace the owner", "failed-login-changes-nothing"},
