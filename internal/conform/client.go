@@ -163,7 +163,8 @@ func (t *ClientT) serve() {
 func (t *ClientT) awaitQuiet(d time.Duration) {
 	ctx, cancel := t.within(maxTimeouts*t.opts.Timeout + d)
 	defer cancel()
-	patience := hesitation                                                             // for all its work, or a loop that shows a clock would never be quiet
+	// One limit holds for all its work, or a busy loop that shows a clock would never be quiet.
+	patience := hesitation
 	for before, typedAt := -1, 0; before != len(t.Screen()) || typedAt != t.typedAt; { // a reply takes time
 		t.failIfEndless(ctx.Err() != nil)
 		before, typedAt = len(t.Screen()), t.typedAt
