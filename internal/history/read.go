@@ -134,8 +134,11 @@ func phrasesOf(words string) []string {
 		if strings.TrimFunc(word, unicode.IsMark) == "" { // such as the one that colours an emoji
 			continue
 		}
-		word, parts := firstParts(word, left)
-		if word = `"` + word + `"`; !slices.Contains(quoted, word) {
+		start, parts := firstParts(word, left)
+		if start != word && len(quoted) > 0 { // the start may be no word, so the others decide alone
+			break
+		}
+		if word = `"` + start + `"`; !slices.Contains(quoted, word) {
 			quoted = append(quoted, word)
 			left -= parts
 		}

@@ -288,6 +288,20 @@ func TestSearchOfCommonWords(t *testing.T) {
 	}
 }
 
+// A word is never cut at an accent because other words come before it.
+//
+// Rules: X-10
+func TestSearchLeavesOutAWordThatDoesNotFit(t *testing.T) {
+	m, text := open(t, history.Options{File: newFile(t)}), "re\u0301sume"
+	for i := range 31 {
+		text = fmt.Sprint("w", i, " ", text)
+	}
+	m.say(text).Stored()
+	if block, err := m.h.Search(t.Context(), nil, []byte(text), m.h.Newest(), func() {}); !strings.HasPrefix(string(block), "search 1\n") {
+		t.Errorf("got %q, %v", block, err)
+	}
+}
+
 // A search does not wait for a disk that is stuck, and finds also what waits for it.
 //
 // Rules: X-10, P-84
