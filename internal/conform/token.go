@@ -13,10 +13,11 @@ func rngFor(seed uint64, stream string) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, h.Sum64()))
 }
 
+// None of these is at the end of its range, which a program may have missed by one.
 const (
-	letters = "bcdfghjkmnpqrstvwxyz" // no vowels, so no words by accident
-	digits  = "23456789"
-	ends    = "fqwz" // in no command, so strip("msg ") leaves them
+	letters = "bcdfghjkmnpqrstvwxy" // no vowels, so no words by accident
+	digits  = "2345678"
+	ends    = "fqw" // in no command, so strip("msg ") leaves them
 )
 
 // newToken returns a word that only one check of one run uses: a letter, five letters and

@@ -93,16 +93,15 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 // leavesAfterRefusal finds a server that notes a name before it checks it, and frees that name at the end.
 func leavesAfterRefusal(t *conform.ServerT, alice, bob, carol *conform.Peer) {
 	t.Note("Alice asks for bob's name again, and disconnects. Bob still has it.")
-	login(alice, bob.Name, inUse)
+	alice.Send("login " + bob.Name)
+	answer(t, alice) // name-taken and rename cover the words of both refusals
 	alice.Leave()
 	t.Let(conform.Silence)
 	carol.Send("login " + bob.Name)
-	carol.Expect(conform.Exactly(inUse).Because(func(got string) string {
-		if got == "loginok" {
-			return "when a client disconnects after a refused login, it frees the name that this client wanted"
-		}
-		return ""
-	}))
+	if answer(t, carol) == "loginok" {
+		t.FailBecause("when a client disconnects after a refused login, it frees the name that this client wanted",
+			conform.WrongLine, conform.Quote(inUse+"\n")+" to carol", "carol got %s", conform.Quote("loginok\n"))
+	}
 }
 
 func nameFreeInAnyState(t *conform.ServerT) {

@@ -35,7 +35,7 @@ var names = []*conform.Check{
 		Hint:  "Each character must be a letter or a digit. There is no other condition, not even for the first one.",
 		Needs: []string{"login"},
 		TestServer: func(t *conform.ServerT) {
-			for i, name := range []string{t.Name("Alice"), t.Name("ALICE99"), t.Name("007"), t.Name("x") + "9Z"} {
+			for i, name := range []string{t.Name("Alice"), t.Name("ALICE99"), t.Name("007"), t.Name("x") + "9zZ"} {
 				alice := t.Connect(fmt.Sprintf("alice%d", i+1))
 				alice.PassOver(isMessage) // notices of new clients, for example
 				login(alice, name, "loginok")
@@ -253,19 +253,22 @@ func givenNameSkipsTaken(t *conform.ServerT) {
 
 func nameFormat(t *conform.ServerT) {
 	alice := t.Connect("alice")
-	for i, bad := range []string{"_", "-", ".", "!", "@", ":", "'", ",", "|"} {
-		name := t.Name("al" + bad + "ice")
+	refuses := func(name, what string) {
 		alice.Send("login " + name)
 		alice.Expect(conform.Exactly(badFormat).Because(func(got string) string {
 			if got == "loginok" {
-				return "it allows " + conform.Quote(bad) + " in a name"
+				return "it allows " + what
 			}
 			return ""
 		}))
-		if i == 0 {
+	}
+	for i, bad := range []string{"_", "-", ".", "!", "@", ":", "'", ",", "|"} {
+		if refuses(t.Name("al"+bad+"ice"), conform.Quote(bad)+" in a name"); i == 0 {
 			onlyRefusal(t, alice, badFormat, trailer(t, alice, badFormat))
 		}
 	}
+	refuses("!"+alice.Name, `"!" as the first character of a name`)
+	refuses(alice.Name+"!", `"!" as the last character of a name`)
 	for _, bad := range []string{"æ", "é", "名", "٣"} {
 		name := t.Name("al" + bad + "ice")
 		alice.Send("login " + name)

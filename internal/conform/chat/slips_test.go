@@ -51,6 +51,11 @@ class Client(socketserver.StreamRequestHandler):
         if command == "login":
             if slip.startswith("allow "):
                 rest = rest.replace(slip[-1], "")
+            if slip == "one login" and not self.name.startswith("user"):
+                return "loginerr already logged in"
+            if slip == "refuse z" and "z" in rest:
+                return "loginerr incorrect username format"
+            rest = {"skip the first letter": "x" + rest[1:], "skip the last letter": rest[:-1] + "x"}.get(slip, rest)
             self.is_bad = not rest.isalnum() and slip != "take any name" or self.is_bad and slip == "keep the flag"
             if self.is_bad:
                 return "loginerr incorrect username format"
@@ -204,6 +209,7 @@ func TestSlips(t *testing.T) {
 		{"keep the lock", "every-command-answered", conform.DialectCourse, conform.Failed, "lock"},
 		{"drop privmsg", "privmsg-to-one-who-left", conform.DialectCourse, conform.Passed, ""},
 		{"take any name", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""},
+		{"one login", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""}, // rename covers it
 		{"take any name", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
 		{"share names", "name-free-after-close", conform.DialectParley, conform.Passed, ""}, // name-taken covers it
 		{"share names and stay", "name-free-after-close", conform.DialectParley, conform.Failed, "still in the list"},
@@ -226,6 +232,9 @@ func TestSlipsThatShowLater(t *testing.T) {
 		{"alter private texts", "text-signs"},
 		{"alter private texts", "text-beyond"},
 		{"allow ,", "name-format"},
+		{"skip the first letter", "name-format"},
+		{"skip the last letter", "name-format"},
+		{"refuse z", "name-characters"},
 		{"allow |", "name-format"},
 		{"keep the flag", "failed-login-changes-nothing"},
 		{"free the wanted name", "failed-login-changes-nothing"},
