@@ -115,6 +115,7 @@ type place struct {
 	ip      netip.Addr
 	guest   bool // the loop does not poll it
 	taken   bool
+	exempt  bool   // it does not count for its address, which others in the same /64 share
 	limit   string // if it is not taken: which limit was reached
 	closing bool   // it closes without a place
 }
@@ -166,7 +167,9 @@ func (p *place) take() {
 	if p.guest {
 		p.gate.guests++
 	}
-	p.gate.byIP[access.Source(p.ip)]++
+	if p.exempt = p.gate.rules.exempt.Contains(p.ip); !p.exempt {
+		p.gate.byIP[access.Source(p.ip)]++
+	}
 }
 
 // part returns the place before the peer can see EOF, because the peer may connect
@@ -205,6 +208,9 @@ func (p *place) giveBack() {
 	p.gate.open--
 	if p.guest {
 		p.gate.guests--
+	}
+	if p.exempt {
+		return
 	}
 	source := access.Source(p.ip)
 	if p.gate.byIP[source]--; p.gate.byIP[source] == 0 {

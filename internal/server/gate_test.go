@@ -16,7 +16,7 @@ func TestAdmission(t *testing.T) {
 	rules := Admission{MaxConnsPerIP: 1}
 	rules.Allow.Set("192.0.2.0/24, 2001:db8::/32")
 	rules.Deny.Set("192.0.2.66")
-	rules.Exempt.Set("192.0.2.64/26")
+	rules.Exempt.Set("192.0.2.64/26, 2001:db8::9")
 	g := newGate(0, rules)
 	var places []place
 	for _, tt := range [][2]string{
@@ -26,6 +26,7 @@ func TestAdmission(t *testing.T) {
 		{"::ffff:192.0.2.1", "per_address"},
 		{"192.0.2.65", ""},
 		{"192.0.2.65", ""},
+		{"2001:db8::9", ""},
 		{"2001:db8::1", ""},
 		{"2001:db8::2", "per_address"},
 		{"2001:db8:0:1::1", ""},
