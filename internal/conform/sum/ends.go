@@ -12,14 +12,9 @@ import (
 var endChecks = []*conform.Check{
 	{
 		ID: "sum-game-over", Rule: proto.S3, Points: 2, Phase: conform.Alone,
-		Title: "After game over, the server closes the connection without an answer",
-		Hint:  "The server says goodbye before it closes the connection, leaves it open, or ends the whole program.",
-		TestServer: func(t *conform.ServerT) {
-			p := t.Connect("alice")
-			p.Send("game over")
-			closes(t, p)
-			servesOthers(t)
-		},
+		Title:      "After game over, the server closes the connection without an answer",
+		Hint:       "The server says goodbye before it closes the connection, leaves it open, or ends the whole program.",
+		TestServer: gameOver,
 	},
 	{
 		ID: "sum-game-over-in-order", Rule: proto.S3, Also: []proto.Rule{proto.S4, proto.P6}, Points: 1, Phase: conform.Alone,
@@ -73,6 +68,30 @@ var endChecks = []*conform.Check{
 		Needs:      []string{"sum-game-over"},
 		TestServer: endsInOrder,
 	},
+}
+
+func gameOver(t *conform.ServerT) {
+	alice, dave := t.Connect("alice"), t.Dial("dave") // a server without threads takes them in this order
+	t.Let(conform.Silence)                            // for dave's thread to start
+	alice.Send("game over")
+	closes(t, alice)
+	stays := answersTwice(t, dave)
+	if servesOthers(t); !stays && answersTwice(t, t.Dial("erin")) { // or another check covers it
+		t.FailBecause("game over from one client also ends the connections of others: look for a variable that all threads share",
+			conform.Closed, "two answers to dave, who was connected all the time", "they did not both come")
+	}
+}
+
+// answersTwice asks twice, because a thread that waits in a read notices a flag only afterwards. Then p leaves.
+func answersTwice(t *conform.ServerT, p *conform.Peer) bool {
+	defer p.Leave()
+	for range 2 {
+		p.TrySend("3+4\n")
+		if _, ok := p.Line(t.Timeout()); !ok {
+			return false
+		}
+	}
+	return true
 }
 
 func endsInOrder(t *conform.ServerT) {

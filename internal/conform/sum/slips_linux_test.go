@@ -18,9 +18,14 @@ import re, socketserver, sys, threading
 slip, lock = sys.argv[1], threading.Lock()
 class Client(socketserver.StreamRequestHandler):
     def handle(self):
-        while self.rfile.peek():
+        owner = server if slip == "share the flag" else self
+        owner.runs = True
+        while owner.runs and self.rfile.peek():
             with lock if slip == "wait for the rest" else threading.Lock():
                 line = self.rfile.readline().decode().strip()
+            if line == "game over":
+                owner.runs = False
+                return
             found = re.fullmatch(r"([1-9]\d*)\+([1-9]\d*)", line)
             answer = sum(map(int, found.groups())) if found and slip != "refuse " + line else "error"
             self.wfile.write(f"{answer}\n".encode() * (2 if slip == "twice at " + line else 1))
@@ -69,6 +74,8 @@ func TestSlipsOfServers(t *testing.T) {
 		{"close at 0+1", "sum-error-zero", conform.Failed},
 		{"close at error", "sum-error-parts", conform.Passed}, // sum-error counts that
 		{"wait for the rest", "sum-reset", conform.Failed},
+		{"share the flag", "sum-game-over", conform.Failed},
+		{"close at 7", "sum-game-over", conform.Passed},
 		{"refuse 1+1", "sum-adds", conform.Failed},
 	} {
 		t.Run(c.slip, func(t *testing.T) {
