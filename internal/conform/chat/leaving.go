@@ -93,6 +93,7 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 // leavesAfterRefusal finds a server that notes a name before it checks it, and frees that name at the end.
 func leavesAfterRefusal(t *conform.ServerT, alice, bob, carol *conform.Peer) {
 	t.Note("Alice asks for bob's name again, and disconnects. Bob still has it.")
+	carol.PassOver(isMessage) // a notice that she has left, for example
 	alice.Send("login " + bob.Name)
 	answer(t, alice) // name-taken and rename cover the words of both refusals
 	alice.Leave()

@@ -45,6 +45,8 @@ class Client(socketserver.StreamRequestHandler):
         time.sleep({"share names": 0.3, "share names and stay": 60}.get(slip, 0))
         with lock:
             clients.remove(self)
+            for c in clients * (slip == "publish departures"):
+                c.send(f"msg server {self.name} has left")
             if slip == "free the wanted name" and hasattr(self, "owner"):
                 self.owner.name = "nobody"
     def answer(self, command, rest=""):
@@ -210,6 +212,7 @@ func TestSlips(t *testing.T) {
 		{"drop privmsg", "privmsg-to-one-who-left", conform.DialectCourse, conform.Passed, ""},
 		{"take any name", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""},
 		{"one login", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""}, // rename covers it
+		{"publish departures", "failed-login-changes-nothing", conform.DialectCourse, conform.Passed, ""},
 		{"take any name", "answers-in-order", conform.DialectCourse, conform.Passed, ""},
 		{"share names", "name-free-after-close", conform.DialectParley, conform.Passed, ""}, // name-taken covers it
 		{"share names and stay", "name-free-after-close", conform.DialectParley, conform.Failed, "still in the list"},
