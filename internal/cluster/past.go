@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -27,13 +26,13 @@ func (a archive) blocksFor(n int) uint64 {
 	return uint64(min(n+1, oneRead, a.room.opts.ahead(Messages)))
 }
 
-// open begins to read. The result is nil while the node is partitioned.
+// open begins to read. While the node is partitioned, the error is [history.ErrUnreachable].
 func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var l *link
 	a.room.opts.Do(func() { l = a.room.live() })
 	if l == nil {
-		return nil, cancel, nil
+		return nil, cancel, history.ErrUnreachable
 	}
 	stop := context.AfterFunc(l.ctx, cancel)
 	delivered := a.room.delivered.now()
@@ -109,8 +108,8 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 	}
 	p, cancel, err := a.open(ctx)
 	defer cancel()
-	if p == nil || err != nil {
-		return nil, cmp.Or(err, history.ErrUnreachable)
+	if err != nil {
+		return nil, err
 	}
 	var newer []history.Message
 	blocks, size := a.blocksFor(n), 0
@@ -135,7 +134,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message, error) {
 	p, cancel, err := a.open(ctx)
 	defer cancel()
-	if p == nil || err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < proto.MaxBlock; {
@@ -152,7 +151,7 @@ func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message,
 func (a archive) Lost(ctx context.Context) int64 {
 	p, cancel, err := a.open(ctx)
 	defer cancel()
-	if p == nil || err != nil {
+	if err != nil {
 		return math.MaxInt64
 	}
 	return idOf(p.has.FirstID, max(p.has.First, 1)) - 1

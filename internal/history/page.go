@@ -10,7 +10,7 @@ import (
 	"parley/proto"
 )
 
-// ErrUnreachable is the error of [Archive.Before] while only the memory can answer.
+// ErrUnreachable is the error of [Archive.Before] and [Archive.After] while only the memory can answer.
 var ErrUnreachable = errors.New("older messages cannot be reached at the moment")
 
 // Page answers history from the messages up to newest, which
@@ -86,7 +86,11 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	case since && after+1 < oldest && !complete:
 		older, err = h.archive.After(ctx, after, p.N)
 		older = slices.DeleteFunc(older, func(m Message) bool { return m.Stamp.ID >= min(before, oldest) })
-		lost = h.archive.Lost(ctx)   // asked last: what was dropped meanwhile counts
+		if errors.Is(err, ErrUnreachable) { // Lost would not tell if the archive were back by now
+			lost, err = proto.MaxID, nil
+		} else {
+			lost = h.archive.Lost(ctx) // asked last: what was dropped meanwhile counts
+		}
 		err = cmp.Or(err, ctx.Err()) // a timeout is no gap
 	}
 	if err != nil {

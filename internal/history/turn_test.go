@@ -373,6 +373,17 @@ func TestTimeoutIsNoGap(t *testing.T) {
 	})
 }
 
+// The archive is back when it is asked what it has lost, but the page lacks its messages.
+//
+// Rules: X-7
+func TestUnreachableArchiveIsAGap(t *testing.T) {
+	h := history.New(&brittle{func() error { return history.ErrUnreachable }}, 10, 0, slog.New(slog.DiscardHandler))
+	h.Skip(100)
+	if got, err := h.Page(t.Context(), nil, proto.Page{Range: proto.Since, ID: 1, N: 1}, h.Newest()); string(got) != "history 0 gap\n" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 // The log says once a minute that the history cannot be read, also if other queries succeed
 // in between. A query that its client has canceled says nothing.
 func TestFailureIsLoggedOnce(t *testing.T) {
