@@ -151,6 +151,31 @@ require('net').connect(port, host).on('error', () => {}).on('data', data => answ
 	}
 }
 
+// This client asks for a name until one is accepted, and has another question for later attempts.
+func TestSecondQuestionForAName(t *testing.T) {
+	const persistent = `
+const [host, port] = process.argv.slice(1);
+const linesOf = input => require('readline').createInterface({input})[Symbol.asyncIterator]();
+const keys = linesOf(process.stdin), read = async prompt => (process.stdout.write(prompt), (await keys.next()).value);
+let socket, answers;
+const ask = async command => (socket.write(command + '\n'), (await answers.next()).value);
+(async () => {
+	for (;;) {
+		const choice = await read('> ');
+		if (choice == '1') {
+			answers = linesOf(socket = require('net').connect(port, host));
+			await ask('sync');
+		}
+		for (let question = 'Name: '; choice == '3'; question = 'Another name: ') {
+			const answer = await ask('login ' + await read(question));
+			console.log(answer == 'loginok' ? 'Welcome' : answer.includes('in use') ? 'That name is taken' : 'Only letters, please');
+			if (answer == 'loginok') break;
+		}
+	}
+})();`
+	nodePasses(t, persistent, "client-segments")
+}
+
 // eventful does not wait for its connection. Its prompt shows the state, and it pauses after a command.
 const eventful = `
 const [host, port] = process.argv.slice(1);

@@ -140,6 +140,10 @@ func judgeWords(t *conform.ClientT, menu string, refused []reaction, right, agai
 	if !repeats {
 		t.Fail(conform.NotShown, "to show the whole reason each time", "it showed %s, but not when the same answer came again", conform.Quote(words))
 	}
+	// Without an echo, the words share a line with the question. A second attempt may have another one.
+	asked := strings.TrimSuffix(first.all, first.after)
+	question := strings.TrimSpace(asked[strings.LastIndexByte(asked, '\n')+1:])
+	words = cmp.Or(strings.TrimSpace(strings.TrimPrefix(words, question)), words)
 	if t.Learn(words); stays {
 		t.Learn(words + staying)
 	}
