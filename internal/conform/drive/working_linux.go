@@ -10,7 +10,17 @@ import (
 
 // IsWorking reports whether a thread of the program or of a descendant runs, or waits for a
 // processor or a disk.
-func (p *process) IsWorking() bool { return isWorking(strconv.Itoa(p.cmd.Process.Pid)) }
+//
+// It reads one thread after the other, so it misses work that moves between two of them just then. With
+// a busy Node on a busy machine, one look missed 15 times in 50,000, and three looks missed once.
+func (p *process) IsWorking() bool {
+	for range 3 {
+		if isWorking(strconv.Itoa(p.cmd.Process.Pid)) {
+			return true
+		}
+	}
+	return false
+}
 
 func isWorking(pid string) bool {
 	folder := "/proc/" + pid + "/task/"
