@@ -333,6 +333,7 @@ func TestListenErrors(t *testing.T) {
 		"outbox too small":    {func(o *server.Options) { o.OutboxLimit = 1000 }, "outbox-limit"},
 		"little memory":       {func(o *server.Options) { o.MemoryLimit = 32<<20 - 1 }, "memory-limit"},
 		"memory for outboxes": {func(o *server.Options) { o.MemoryLimit, o.OutboxLimit = 100<<20, 4<<20 }, "memory-limit"},
+		"a token too long":    {func(o *server.Options) { o.MaxLine, o.Tokens = 64, []string{strings.Repeat("x", 58)} }, "access-token"},
 		"no jokes":            {func(o *server.Options) { o.Jokes = []string{} }, "jokes"},
 		"a joke with an ESC":  {func(o *server.Options) { o.Jokes = []string{"ok", "\x1b[31m"} }, "jokes"},
 	} {

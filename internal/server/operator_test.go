@@ -210,6 +210,19 @@ func TestReloadReachesSessions(t *testing.T) {
 	}
 }
 
+// A reload does not change the length of lines, so its tokens must fit into those of the start.
+func TestReloadOfALongToken(t *testing.T) {
+	opts := options()
+	opts.MaxLine, opts.Tokens = 64, []string{strings.Repeat("x", 57)}
+	srv, addrs := start(t, opts)
+	longer := options()
+	longer.Tokens = []string{strings.Repeat("y", 58)}
+	if _, err := srv.Reload(t.Context(), longer); err == nil || !strings.Contains(err.Error(), "max-line") {
+		t.Errorf("a token that nobody can send: %v", err)
+	}
+	dial(t, addrs["chat"]).expect("token "+opts.Tokens[0]+"\r", "tokenok")
+}
+
 func TestReloadOfACertificate(t *testing.T) {
 	opts, dir := options(), t.TempDir()
 	opts.TLSListen = "127.0.0.1:0"

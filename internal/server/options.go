@@ -188,6 +188,9 @@ func (o *Options) validateTogether() error {
 	if err := o.validateTLS(); err != nil {
 		return err
 	}
+	if err := tokensFit(o.Tokens, o.MaxLine); err != nil {
+		return err
+	}
 	if o.HistoryRetention != "" && o.History == "" {
 		return &OptionError{"history-retention", "has no effect without --history"}
 	}
@@ -205,6 +208,16 @@ func (o *Options) validateTogether() error {
 	for i, joke := range o.Jokes {
 		if joke == "" || strings.ContainsFunc(joke, func(r rune) bool { return r < ' ' || r > '~' }) {
 			return &OptionError{"jokes", fmt.Sprintf("joke %d is empty or not printable ASCII (P-16): %q", i+1, joke)}
+		}
+	}
+	return nil
+}
+
+// tokensFit returns an error if a client could not send one of the tokens in a line (P-8).
+func tokensFit(tokens []string, maxLine int) error {
+	for i, token := range tokens {
+		if needs := len("token \r") + len(token); needs > maxLine {
+			return &OptionError{"access-token", fmt.Sprintf("token %d needs a max-line of %d, not %d; use a shorter one", i+1, needs, maxLine)}
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 
 	"parley/internal/blocking"
@@ -40,7 +41,7 @@ func (s *Server) Reload(ctx context.Context, opts Options) (renewed bool, _ erro
 
 // readFiles is the part of Reload that may wait for a disk.
 func (s *Server) readFiles(opts Options) error {
-	if err := opts.Validate(); err != nil {
+	if err := cmp.Or(opts.Validate(), tokensFit(opts.Tokens, s.sessions.MaxLine)); err != nil {
 		return err
 	}
 	if c := s.certificate; c != nil && c.certFile != "" {
