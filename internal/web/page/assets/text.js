@@ -1,13 +1,17 @@
 // Functions for texts: links, times, names and control characters.
 
 // A browser would take a dash or an emoji for a part of the host, and the link would lead elsewhere.
-const host = /(?:[\p{L}\p{M}\p{N}\u200c_:@%[\]-]|\.(?!\.))+/u;
+const inHost = /[\p{L}\p{M}\p{N}\u200c_:@%[\]-]|\.(?!\.)/u;
+
+// Chinese and Korean put no space after an address, and some letters without a case look like a slash.
+const lastLabel = /\.[a-z\d:-]+(?=[\p{Lo}\p{Lm}])/u;
+const host = `(?:(?!${lastLabel.source})(?:${inHost.source}))+(?:${lastLabel.source})?`;
 
 // Characters that change the text direction could make a link look like another one. Phones type
 // typographic quotes, and no space follows Chinese punctuation. An apostrophe has more of the path after it.
 const inPath = /[^\s<>"'`\p{Bidi_Control}\p{Pi}\p{Pf}。、，；！？「」『』（）【】《》]|['’](?=[\p{L}\p{N}_])/u;
 
-const url = new RegExp(`https?://${host.source}(?:[/?#](?:${inPath.source})*)?`, "giu");
+const url = new RegExp(`https?://${host}(?:[/?#](?:${inPath.source})*)?`, "giu");
 
 /** Longer and further addresses stay plain text. Even an invalid one costs the browser far more time than text. */
 const longestLink = 2048;

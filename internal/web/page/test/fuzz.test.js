@@ -12,7 +12,7 @@ const limit = 50;
 
 /** The texts consist of these parts. Each has a special meaning for one of the functions. */
 const parts =
-  "http:// https://a HTTP://b/ http://a.b/?q=1# a. ( ) ()) [ ] . , ;:!? … a A alice alice: ALICE 0 é e\u0301 ß \u4e00 \u05d0 \ud83d\ude00 \u200d xn-- % %ff @1 @0 msg privmsg msgok users history gap msgerr < > & \" ' ` \\ //"
+  "http:// https://a HTTP://b/ http://a.b/?q=1# a. .a .a\u4e00 ( ) ()) [ ] . , ;:!? … a A alice alice: ALICE 0 é e\u0301 ß \u4e00 \u05d0 \ud83d\ude00 \u200d xn-- % %ff @1 @0 msg privmsg msgok users history gap msgerr < > & \" ' ` \\ //"
     .split(" ")
     .concat(
       " ",

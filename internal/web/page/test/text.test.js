@@ -20,7 +20,7 @@ test("only http and https become links", () => {
     "www.a.example",
     "https://",
     "http:///",
-    "https://a.example\u141fx@b.example/", // it seems to lead to the first host
+    "https://a.example@b.example/", // it seems to lead to the first host
   ]) {
     assert.deepEqual(links(text), [], text);
   }
@@ -53,6 +53,14 @@ test("a symbol does not become part of a host", () => {
   for (const link of ["https://a.example", "http://[::1]:1380", "https://हिन्दी.example"]) {
     for (const after of ["—see", "😀", ",see", "...see", "’s"]) assert.deepEqual(links(link + after), [link], after);
   }
+});
+
+test("a word of another script does not continue a host", () => {
+  for (const link of ["https://a.example", "http://10.0.0.1:8080", "https://한국.example", "https://blåbær.no"]) {
+    // The last letter looks like a slash, so the text seems to lead to the first host.
+    for (const after of ["입니다", "这个", "を見て", "\u141fx@b.example"]) assert.deepEqual(links(link + after), [link], after);
+  }
+  for (const link of ["https://www.한국.kr/x입니다", "https://www.blåbær.no", "https://例え.テスト"]) assert.deepEqual(links(link), [link]);
 });
 
 test("an address with an impossibly long host is no link", () => {
