@@ -67,7 +67,7 @@ func noOrigin(text, why string) error {
 
 // isName reports whether host, in lower case, can be a host name.
 func isName(host string) bool {
-	return host != "" && len(host) <= 253 && !strings.Contains(host, "..") && host[0] != '.' &&
+	return len(host) <= 253 && !strings.Contains("."+host+".", "..") &&
 		strings.Trim(host, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == ""
 }
 

@@ -190,6 +190,7 @@ func TestParseOrigin(t *testing.T) {
 		"one.example,two.example":  "letters",
 		"bücher.example":           "xn--",
 		".":                        "letters",
+		"a..":                      "letters",
 		"a..b":                     "letters",
 		"null":                     "null",
 		"::1%;reboot":              "letters", // the log would advise this command
