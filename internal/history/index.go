@@ -56,6 +56,26 @@ func (l *Log) tendIndex() {
 	})
 }
 
+// mergeBacklog merges the parts that other programs have added, while no sender can wait for that.
+// They may be so large that tendIndex would not finish before SQLite merges them within a commit.
+// It ends at an error, such as a locked file, and leaves the rest to tendIndex.
+func (l *Log) mergeBacklog() {
+	const budget = 32 * mergePages
+	for pages := budget; pages >= budget; {
+		pages = 0
+		err := l.file.transactUntil(time.Now(), func(tx *sql.Tx) (err error) {
+			var parts int
+			if err = tx.QueryRow(countParts).Scan(&parts); err == nil && parts > manyParts {
+				pages, err = merge(l.life, tx, budget)
+			}
+			return err
+		})
+		if err != nil {
+			return
+		}
+	}
+}
+
 // awaitReader interrupts a long merge while a reader keeps much in SQLite's log, and the merge can
 // wait. Even one step a second could fill the disk.
 func (l *Log) awaitReader() {

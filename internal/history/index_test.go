@@ -140,6 +140,21 @@ func flooded(t *testing.T, n int) (file string) {
 	return file
 }
 
+// Another program may leave many large parts, for example with a rebuild. A few messages later, SQLite
+// would merge them within a commit, for which senders and a stop would wait.
+//
+// Rules: X-4, P-73
+func TestAStartMergesPartsOfOthers(t *testing.T) {
+	file := stored(t, "first")
+	edit(t, file, "INSERT INTO word (word, rank) VALUES ('automerge', 0), ('crisismerge', 256)")
+	edit(t, file, strings.Repeat("INSERT INTO message (at, sender, text) VALUES (0, 'bob', 'imported');", 200))
+	synctest.Test(t, func(t *testing.T) { // so the regular merge has not begun
+		if parts := open(t, history.Options{File: file}).h.Parts(); parts > 32 {
+			t.Errorf("the index has %d parts", parts)
+		}
+	})
+}
+
 // Each step of a removal adds a part to the index. At 256 parts, SQLite would merge them while senders wait.
 func TestRemovalsMergeTheirParts(t *testing.T) {
 	for name, remove := range map[string]func(t *testing.T, file string){

@@ -127,6 +127,7 @@ func Open(opts Options) (*Log, error) {
 	if risk := mountRisk(l.lock.name); risk != "" {
 		l.log.Warn("the mount of the history file is risky", "file", opts.File, "why", risk)
 	}
+	l.mergeBacklog()
 	l.running.Go(l.run)
 	l.running.Go(l.watchWrites)
 	l.running.Go(l.tendIndex)
