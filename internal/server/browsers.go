@@ -29,6 +29,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.opts.IdleTimeout = 0 // the WebSocket measures it, because only it sees pongs (P-70)
 	svc.opts.Transport = web.MaxHeld
 	svc.visits = newGate(s.maxVisits, opts.forPage(s.proxies.HTTP))
+	svc.visits.share = max(s.maxVisits*3/4, connsOfBrowser) // a class may share an address, but others need room too
 	svc.downloads = newGate(0, opts.forPage(nil))
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{

@@ -78,6 +78,21 @@ func TestWithheldRequests(t *testing.T) {
 	browse(t, addrs["web"])
 }
 
+// Even without a limit for addresses, one of them cannot close the page to the others.
+//
+// Rules: P-72
+func TestOneAddressLeavesRoomOnThePage(t *testing.T) {
+	opts := options()
+	opts.Web, opts.MemoryLimit = "127.0.0.1:0", 32<<20 // 64 places
+	_, addrs := start(t, opts)
+	for range 64 {
+		dialFrom(t, "127.0.0.2", addrs["web"])
+	}
+	if status := getFrom(t, "127.0.0.1", "http://"+addrs["web"]+"/"); status != http.StatusOK {
+		t.Errorf("another's page: status %d", status)
+	}
+}
+
 // A WebSocket has a place in the chat and none for HTTP. After its end it has neither.
 // If the chat is full, it keeps its HTTP place to the end.
 //

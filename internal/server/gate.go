@@ -65,6 +65,8 @@ const (
 type gate struct {
 	// How many connections the memory allows, in all and of those that the loop does not poll. 0 is no limit.
 	maxOpen, maxGuests int
+	// share is how many one address may have, whatever the rules allow. 0 is no limit.
+	share int
 
 	mu      sync.Mutex // guards the fields below, and the places
 	max     int        // in all; 0 is no limit
@@ -129,7 +131,8 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	switch {
 	case !g.rules.allows(ip):
 		p.limit = notAllowed
-	case limited && g.rules.MaxConnsPerIP > 0 && g.byIP[source] >= g.rules.MaxConnsPerIP:
+	case limited && g.rules.MaxConnsPerIP > 0 && g.byIP[source] >= g.rules.MaxConnsPerIP,
+		limited && g.share > 0 && g.byIP[source] >= g.share:
 		p.limit = perAddress
 	case g.max > 0 && g.open >= g.max:
 		p.limit = total
