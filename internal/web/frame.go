@@ -52,6 +52,10 @@ func (c *closing) Error() string { return fmt.Sprintf("close %d %s", c.code, c.r
 // violation returns the closing of a browser that breaks RFC 6455.
 func violation(reason string) error { return &closing{code: protocolError, reason: reason} }
 
+// absurdLength is a length of a frame, in bytes, that only a broken client announces. All its
+// further frames would pass for payload (P-91).
+const absurdLength = 4 << 30
+
 // header is the beginning of a frame.
 type header struct {
 	op     byte
@@ -82,7 +86,7 @@ func readHeader(r *bufio.Reader) (h header, err error) {
 	switch {
 	case err != nil:
 		return h, err
-	case h.length < 0:
+	case h.length < 0 || h.length >= absurdLength:
 		return h, violation("absurd length")
 	case h.length < least: // RFC 6455, 5.2: the fewest bytes
 		return h, violation("length not in its shortest form")
