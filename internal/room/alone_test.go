@@ -176,6 +176,33 @@ func TestLinesBeforeACloseWaitForTheLoop(t *testing.T) {
 	}
 }
 
+// A peer whose lines still wait after its EOF may have closed, and would never get a private message.
+// It may also have half-closed, so its own lines work as usual.
+//
+// Rules: P-10, P-11, P-71
+func TestPrivateMessagesLongAfterEOF(t *testing.T) {
+	now := time.Unix(0, 0)
+	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
+	r := room.NewAlone(room.Outside{Now: func() time.Time { return now }}, new(past))
+	var amy, bob room.Member
+	amy.Join(r, conn{}, opts, new(session.Stats))
+	bob.Join(r, conn{}, opts, new(session.Stats))
+	amy.Receive(now, []byte("login amy\n"))
+	bob.Receive(now, []byte("login bob\n"))
+	for _, text := range []string{"early", "still", "late"} {
+		amy.Probe()
+		bob.Receive(now, []byte("privmsg amy "+text+"\n"))
+		now = now.Add(time.Second / 2)
+	}
+	amy.Receive(now, []byte("privmsg amy mine\n"))
+	if got, want := output(&bob), "loginok\nmsgok 1\nmsgok 1\n"+proto.MsgBusy; got != want {
+		t.Errorf("bob got %q, want %q", got, want)
+	}
+	if got := output(&amy); !strings.HasSuffix(got, "privmsg bob still\nprivmsg amy mine\nmsgok 1\n") {
+		t.Errorf("amy got %q", got)
+	}
+}
+
 // If thousands got a long inbox as soon as they asked, everybody else would wait for seconds. In a
 // cluster, that also holds if an earlier line has waited for the other nodes.
 //

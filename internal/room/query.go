@@ -79,7 +79,9 @@ func (l *query) find(a session.Ask) {
 // Probe is [session.Life.Probe]. During a query there is nothing to send, so Probe limits its time.
 // Then the refusal shows whether the peer has closed (P-11, X-10).
 func (m *Member) Probe() {
-	m.Session.Probe()
+	if m.Session.Probe(); m.ended.IsZero() {
+		m.ended = m.out.Now()
+	}
 	if l := m.query; l != nil && l.until.IsZero() {
 		l.until = m.out.Now().Add(probeTime)
 	}

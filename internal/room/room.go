@@ -78,12 +78,15 @@ type Member struct {
 	unsettle func() // makes the cluster forget that it waits for other nodes
 	release  func() // see [Member.AfterDeparture]
 
+	ended time.Time // when the peer's EOF arrived, perhaps behind unread input; zero before
+
 	// These report whether this node has applied everything that other nodes answered
 	// before the last read (P-84), or will have with the next reply. All lines of one
 	// read were sent before that moment, so only the first of them has to wait.
 	knowsNames, knowsMessages bool
 
 	awaitsTurn bool // on a single server: for a long answer
+	toItself   bool // the latest request is a private message to the member's own name
 }
 
 // Join begins the session of a new peer, as a member of r (P-12).
@@ -100,6 +103,7 @@ func (m *Member) Receive(now time.Time, b []byte) {
 
 // Ask implements [session.Room].
 func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
+	m.toItself = a.Kind == session.Whisper && a.Name == m.Name()
 	if a.Kind == session.Page || a.Kind == session.Search {
 		m.query.find(a)
 		return r, false
@@ -107,7 +111,7 @@ func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
 	return m.room.ask(m, a)
 }
 
-// Deliver, NameLost and the session's Busy implement [hub.Recipient].
+// Deliver, Busy and NameLost implement [hub.Recipient].
 
 // Deliver queues a block of messages.
 func (m *Member) Deliver(b *hub.Block) {
@@ -116,6 +120,12 @@ func (m *Member) Deliver(b *hub.Block) {
 	} else {
 		m.conn.Touch()
 	}
+}
+
+// Busy is [session.Session.Busy]. It also holds if the peer may have closed longer ago than P-11
+// allows, while its lines wait. A message would get msgok, and be lost.
+func (m *Member) Busy() bool {
+	return m.Session.Busy() || !m.ended.IsZero() && !m.toItself && m.out.Now().Sub(m.ended) >= time.Second
 }
 
 // NameLost ends the session: its name now belongs to another member. Lines that wait have no

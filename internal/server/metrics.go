@@ -115,7 +115,7 @@ func (s *Server) registerLines(r registry) {
 	r.counter("parley_inbox_drops_total", "Oldest messages dropped from full inboxes.", stats.InboxDrops.Load)
 	r.counter("parley_spam_blocks_total", "Times that a client was blocked because it exceeded --spam-rate, or sent much in a congestion.", stats.Blocks.Load)
 	r.counter("parley_spam_refusals_total", "Messages refused because the sender was blocked.", stats.Refused.Load)
-	r.counter("parley_busy_refusals_total", "Private messages refused because their recipient was far behind.", stats.Busy.Load)
+	r.counter("parley_busy_refusals_total", "Private messages refused because their recipient was busy.", stats.Busy.Load)
 }
 
 // registerHistory adds the metrics of the history file.

@@ -32,7 +32,7 @@ export const server = [
   { kind: "msgok", form: /^msgok (?<count>\d+) (?<id>\d+) (?<time>[^ ]+)$/s, means: "the message went to {count:recipient}, as number {id}", rules: "P-50, X-4" },
   { kind: "msgerr", form: /^msgerr (?<text>spam, blocked for (?<seconds>\d+) s)$/s, means: "refused: too many messages within a second; blocked for {seconds:second}", rules: "P-60, P-61" },
   { kind: "msgerr", form: /^msgerr (?<text>unauthorized)$/s, means: "refused: log in before you send private messages", rules: "P-52" },
-  { kind: "msgerr", form: /^msgerr (?<text>recipient busy)$/s, means: "refused: too many messages wait for the recipient; try again later", rules: "P-71" },
+  { kind: "msgerr", form: /^msgerr (?<text>recipient busy)$/s, means: "refused: the recipient cannot take it now; try again later", rules: "P-71" },
   { kind: "msgerr", form: /^msgerr (?<text>.*)$/s, means: "refused: {text}", rules: "P-52" },
   { kind: "loginok", form: /^loginok$/s, means: "the name is yours", rules: "P-22" },
   { kind: "loginerr", form: /^loginerr (?<text>.*)$/s, means: "no login: {text}; the old name stays", rules: "P-22, P-23, P-24" },
