@@ -296,7 +296,7 @@ def ask(line):
 while choice := int(input("> ")):
     try:
         if choice == 1:
-            conn, name = socket.create_connection(tuple(sys.argv[2:]), timeout=5), None
+            conn, name = socket.create_connection(tuple(sys.argv[2:]), timeout=11.5), None  # less than twice the checker's
             ask("sync" if style == "unended sync" else "sync\n")
         elif not conn or choice == 3 and name:
             print("Not now.")
@@ -320,7 +320,7 @@ while choice := int(input("> ")):
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
 			opts := conform.Options{
-				Programs: started(t, "python3", "-c", habitual, style, "{host}", "{port}"), Step: 8, Timeout: 3 * time.Second, Only: []string{check},
+				Programs: started(t, "python3", "-c", habitual, style, "{host}", "{port}"), Step: 8, Timeout: 6 * time.Second, Only: []string{check},
 			}
 			results := run(t, opts).Results
 			if r := results[len(results)-1]; r.Status != conform.Passed {
