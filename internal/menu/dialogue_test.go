@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -202,6 +203,8 @@ func (p *peer) play(conn net.Conn, steps []string) {
 			}
 		case "< ":
 			_, _ = io.WriteString(conn, text+"\n")
+		case "..":
+			time.Sleep(1500 * time.Millisecond) //nolint:forbidigo // in a bubble
 		case "<|":
 			_, _ = io.WriteString(conn, text)
 		default:

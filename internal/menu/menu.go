@@ -242,11 +242,15 @@ func (m *menu) passOver(ctx context.Context, gap time.Duration) (lines int) {
 	return lines
 }
 
-// exchange runs do with a timeout. It prints errors.
+// exchange runs do with a timeout. It prints errors. Lines that have followed a text meanwhile
+// may be more of that text, so they are not choices.
 func (m *menu) exchange(ctx context.Context, do func(context.Context) error) (ok bool) {
 	limited, cancel := m.conn.WithTimeout(ctx, m.opts.Timeout)
 	defer cancel()
 	err := do(limited)
+	if len(m.keys.coming) > 0 && m.passOver(ctx, burstGap) > 0 { // only the look behind a text leaves a read running
+		m.screen.say("Ignored: the lines that you typed before the server answered.")
+	}
 	if err != nil && ctx.Err() == nil { // a user who interrupts the program knows why
 		m.failed(err)
 	}

@@ -86,6 +86,7 @@ func TestPaste(t *testing.T) {
 		"slow terminal":    {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + lag + "9\n", "8\n"}, "Not sent: several lines"},
 		"key by key":       {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter 9\n", "8\n"}, "Not sent: several lines"},
 		"stall in a line":  {hello + "> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n" + drip + "chapter" + stall + " 9\n", "8\n"}, "Not sent: several lines"},
+		"slow server":      {hello + "> msg one\n..\n< msgok 0\n> joke\n< joke ha\n", []string{"1\n", "4\n", "one\n", "9\n", "", "8\n"}, "Ignored: "},
 		"name":             {hello, []string{"1\n", "3\n", "bob\n9\n"}, "Not sent: several lines"},
 		"choice and text":  {hello + "> msg one\n< msgok 0\n", []string{"1\n", "4\none\n"}, "Sent."},
 		"choice and more":  {hello, []string{"1\n", "4\none\n9\n"}, "Not sent: several lines"},
