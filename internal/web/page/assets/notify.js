@@ -25,14 +25,19 @@ const maxPerRound = 3;
 /** On Linux, Chromium crashes with all its tabs if a notification has one of these, such as U+FFFF. */
 const noncharacters = /\p{Noncharacter_Code_Point}/gu;
 
+/** @typedef {"room" | "private"} Kind */
+
+/** @param {Conversation} c @returns {Kind} */
+const kindOf = (c) => (c.name ? "private" : "room");
+
 export class Notifier {
   #button = byId("notify");
   #chat;
   #open;
   /** The newest message of each conversation for the next round. @type {Map<Conversation, Message>} */
   #waiting = new Map();
-  /** Does a round follow after the present pause? */
-  #pausing = false;
+  /** For which kinds a round follows after the present pause. Mentions must not delay private messages. @type {Set<Kind>} */
+  #pausing = new Set();
 
   /**
    * @param {Chat} chat
@@ -52,7 +57,7 @@ export class Notifier {
       this.#waiting.delete(c);
       this.#waiting.set(c, m);
       this.#limitWaiting();
-      if (!this.#pausing) this.#round(firstPause);
+      if (!this.#pausing.has(kindOf(c))) this.#round(kindOf(c), firstPause);
     };
     chat.onread = (c) => this.#waiting.delete(c);
     this.#draw();
@@ -82,14 +87,18 @@ export class Notifier {
     if (all.length > maxPerRound) this.#waiting.delete(all.find((c) => !c.ours) ?? all[0]);
   }
 
-  /** @param {number} pause */
-  #round(pause) {
-    const unread = inFront() || !this.#on ? [] : [...this.#waiting];
-    this.#waiting.clear();
-    this.#pausing = unread.length > 0;
-    if (!this.#pausing) return;
-    setTimeout(() => this.#round(Math.min(growth * pause, longestPause)), pause);
-    for (const [c, m] of [...unread.filter(([c]) => !c.name), ...unread.filter(([c]) => c.name)]) this.#show(c, m);
+  /**
+   * @param {Kind} kind
+   * @param {number} pause
+   */
+  #round(kind, pause) {
+    const unread = [...this.#waiting].filter(([c]) => kindOf(c) === kind);
+    for (const [c] of unread) this.#waiting.delete(c);
+    this.#pausing.delete(kind);
+    if (unread.length === 0 || inFront() || !this.#on) return;
+    this.#pausing.add(kind);
+    setTimeout(() => this.#round(kind, Math.min(growth * pause, longestPause)), pause);
+    for (const [c, m] of unread) this.#show(c, m);
   }
 
   /**

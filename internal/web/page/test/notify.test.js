@@ -33,6 +33,15 @@ test("a mention takes no notification away from private messages", async () => {
   mock.timers.tick(1000);
   assert.deepEqual(shown, ["amy", "eve", "bob", "carol", "dave"]);
 
+  // Mentions do not lengthen the pause of private messages.
+  for (let i = 0; i < 70; i++) {
+    chat.onunread({ name: "", unread: 1 }, { from: "eve", text: "alice!" });
+    mock.timers.tick(900);
+  }
+  chat.onunread({ name: "amy", unread: 1 }, { from: "amy", text: "psst" });
+  assert.equal(shown.at(-1), "amy");
+  for (let i = 0; i < 2; i++) mock.timers.tick(60_000);
+
   // An ordinary conversation does not lengthen the pause.
   mock.timers.tick(2000);
   const start = Date.now();
@@ -73,6 +82,7 @@ test("a mention takes no notification away from private messages", async () => {
 
   // A mention that the user has read meanwhile gets none, even if other messages are unread.
   const room = { name: "", unread: 1 };
+  chat.onunread(room, { from: "eve", text: "alice!" }); // begins a pause
   chat.onunread(room, { from: "eve", text: "alice, read this" });
   chat.onread(room);
   mock.timers.tick(60_000);
