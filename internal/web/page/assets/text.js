@@ -96,6 +96,30 @@ function ordinaryPart(text, most = maxUnusual) {
 }
 
 /**
+ * Where the script changes, Chromium on Linux looks for a font, once for each different character.
+ * That takes ten seconds for all ordinary ones. This matches where it may do so, except in the small alphabets.
+ */
+const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
+/** The code points that have begun a run on this page. */
+const familiar = new Set();
+/** More than a long chat in Japanese needs. Beyond it, each text adds only maxUnusual. */
+const maxFamiliar = 3000;
+
+/**
+ * Returns the beginning of a text that needs few searches for a font. The caller must show it.
+ * @param {string} text
+ */
+function familiarPart(text) {
+  const most = Math.max(maxFamiliar, familiar.size + maxUnusual);
+  for (const { index } of text.matchAll(runs)) {
+    const first = text.codePointAt(index);
+    if (familiar.size === most && !familiar.has(first)) return text.slice(0, index);
+    familiar.add(first);
+  }
+  return text;
+}
+
+/**
  * Returns how many characters each long text gets among these texts.
  * @param {string[]} texts
  */
@@ -113,7 +137,7 @@ export function shareOf(texts) {
  */
 export function visibleOf(texts, most = folded) {
   const share = new RegExp(`^.{0,${Math.min(most, shareOf(texts))}}`, "su"); // slice would count an emoji twice
-  return texts.map((text) => ordinaryPart(share.exec(text)?.[0] ?? "").length);
+  return texts.map((text) => familiarPart(ordinaryPart(share.exec(text)?.[0] ?? "")).length);
 }
 
 /**

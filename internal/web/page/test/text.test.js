@@ -231,3 +231,17 @@ test("a click shows only a part of a huge text, and splits no character", () => 
   assert.equal(unfolded("aא".repeat(80_000), 1000), 1000 + 16384);
   assert.equal(unfolded(`a${"😀".repeat(20_000)}`, 0), 1 + 2 * 16383);
 });
+
+// The last test of this file, because it uses up what the page allows for new characters.
+test("after thousands of different characters, a text may change its script only to a few new ones", () => {
+  const han = (i) => String.fromCharCode(0x6000 + i);
+  const mixed = Array.from({ length: 20 }, (_, n) => Array.from({ length: 400 }, (_, i) => `a${han(400 * n + i)}`).join(""));
+  const visible = visibleOf(mixed);
+  assert.deepEqual([visible[0], visible.at(-1)], [800, 41]);
+  const chinese = Array.from({ length: 400 }, (_, i) => han(9000 + i) + (i % 25 ? "" : "，")).join("");
+  const others = [mixed[0], chinese, "Съешь же ещё этих мягких французских булок, да выпей чаю"];
+  assert.deepEqual(
+    visibleOf(others),
+    others.map((text) => text.length),
+  );
+});
