@@ -34,7 +34,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,
-		Downloads: opts.Downloads, PeerTimeout: opts.PeerTimeout,
+		Downloads: opts.Downloads, PeerTimeout: opts.PeerTimeout, Stripped: s.logStripped,
 		IdleTimeout: func() time.Duration { return time.Duration(svc.idle.Load()) },
 	}), answerTimeout, func(nc net.Conn, state http.ConnState) {
 		if s.ignoreBodies(nc, state); state != http.StateNew { // a browser repeats only a later request
@@ -66,6 +66,13 @@ func (s *Server) logForeign(header, value, allow string) {
 		attrs = append(attrs, "allow_with", "--web-origin "+excerpt(allow))
 	}
 	s.log.Warn("browser refused: its Host or Origin is not ours", attrs...)
+}
+
+// logStripped logs a request for a WebSocket without its Upgrade, at most once a second.
+func (s *Server) logStripped() {
+	if s.strippedLogged.due() {
+		s.log.Warn("a proxy does not pass WebSockets: let it use HTTP/1.1, and send the headers Upgrade and Connection")
+	}
 }
 
 // browser is a session over WebSocket; its close frame gives the reason for the end.

@@ -84,6 +84,7 @@ type Server struct {
 	refusals         atomic.Uint64 // refused connections
 	refusalLogged    seldom
 	foreignLogged    seldom
+	strippedLogged   seldom
 	headerLogged     seldom
 	handshakeLogged  seldom
 	overBudget       atomic.Uint64 // refused commands

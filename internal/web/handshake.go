@@ -22,8 +22,7 @@ func upgrade(w http.ResponseWriter, r *http.Request) (nc net.Conn, early []byte,
 	header := w.Header()
 	key, err := base64.StdEncoding.DecodeString(r.Header.Get("Sec-Websocket-Key"))
 	switch {
-	case r.Method != http.MethodGet, !r.ProtoAtLeast(1, 1), !has(r, "Connection", "upgrade"), !has(r, "Upgrade", "websocket"),
-		r.Header.Get("Sec-Websocket-Version") != "13":
+	case r.Method != http.MethodGet, !asksForUpgrade(r), r.Header.Get("Sec-Websocket-Version") != "13":
 		header.Set("Connection", "Upgrade")
 		header.Set("Upgrade", "websocket")
 		header.Set("Sec-Websocket-Version", "13")
@@ -52,6 +51,11 @@ func upgrade(w http.ResponseWriter, r *http.Request) (nc net.Conn, early []byte,
 	}
 	_ = nc.SetWriteDeadline(time.Time{})
 	return nc, append([]byte(nil), early...), true
+}
+
+// asksForUpgrade reports whether a request has the parts that a proxy passes only if it is told to.
+func asksForUpgrade(r *http.Request) bool {
+	return r.ProtoAtLeast(1, 1) && has(r, "Connection", "upgrade") && has(r, "Upgrade", "websocket")
 }
 
 // appendAccept appends the answer to a request for a WebSocket.

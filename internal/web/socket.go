@@ -27,6 +27,9 @@ func (h *handler) socket(w http.ResponseWriter, r *http.Request) {
 	if !h.ownOrigin(w, r) {
 		return
 	}
+	if h.Stripped != nil && r.Header.Get("Sec-Websocket-Key") != "" && !asksForUpgrade(r) {
+		h.Stripped()
+	}
 	nc, early, ok := upgrade(w, r)
 	if !ok {
 		return

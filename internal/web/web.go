@@ -14,6 +14,8 @@ type Options struct {
 	// Refused, if not nil, is called for each request whose Host or Origin is not ours.
 	// It gets the value of --web-origin that would allow the request, if there is one.
 	Refused func(header, value, allow string)
+	// Stripped, if not nil, is called for each request for a WebSocket that has lost its Upgrade on the way.
+	Stripped func()
 	// Board makes the page say that a class board shows who is connected.
 	Board bool
 	// Downloads, if not empty, is a folder with the files of a release. /get offers them.

@@ -29,6 +29,12 @@ export const pauseAfter = (tries) => pauses[Math.min(tries, pauses.length - 1)];
 /** Seconds after a refusal: it lasts until the server is restarted with another setting. */
 const refusedPause = 60;
 
+/** The reason if the server answers over HTTP, and has nothing against this page. */
+export const noWebSocket = "The server answers, but a proxy or firewall does not let WebSockets pass.";
+
+/** A server that has just started looks the same. So the page shows that reason only after this many tries. */
+const triesInVain = 3;
+
 /** Milliseconds that an answer or a connection may take. After that the connection is lost. */
 const timeout = 10_000;
 
@@ -55,6 +61,7 @@ const browser = {
   // origin (P-91) with a POST, but not with a GET.
   async getRefusal(url) {
     const answer = await fetch(url.replace(/^ws/, "http"), { method: "POST", signal: AbortSignal.timeout(timeout) });
+    if (answer.status === 426) return noWebSocket;
     const ours = answer.status === 403 && answer.headers.get("Content-Type")?.startsWith("text/plain");
     return ours ? (await answer.text()).slice(0, 500).trim() : "";
   },
@@ -226,8 +233,8 @@ export class Wire {
     const tries = this.#tries;
     const refusal = await this.#network.getRefusal(this.#url).catch(() => "");
     if (this.#socket || this.#tries !== tries) return; // the next try has started
-    this.#refusal = refusal;
-    if (refusal) this.#wait(refusedPause);
+    this.#refusal = refusal === noWebSocket && tries < triesInVain ? "" : refusal;
+    if (refusal && refusal !== noWebSocket) this.#wait(refusedPause);
     else this.#report("waiting");
   }
 

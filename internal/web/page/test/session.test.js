@@ -3,6 +3,7 @@ import { beforeEach, mock, test } from "node:test";
 import { Chat, room } from "../assets/chat.js";
 import { Session } from "../assets/session.js";
 import { status } from "../assets/status.js";
+import { noWebSocket } from "../assets/wire.js";
 import { FakeSocket, line, settle, stopTime } from "./fake.js";
 
 /** @type {FakeSocket} */
@@ -588,6 +589,18 @@ test("the page shows the server's reason for a refusal, and seldom tries again (
   socket.close(); // a connection that was open was not refused
   await settle();
   assert.equal(session.link.refusal, "");
+});
+
+test("the page says if only its WebSocket fails, and tries as often as before", async () => {
+  refusal = noWebSocket;
+  for (const state of ["waiting", "waiting", "refused"]) {
+    const failed = socket;
+    socket.close();
+    await settle();
+    assert.equal(status(session, chat).state, state);
+    mock.timers.tick(5000);
+    assert.notEqual(socket, failed);
+  }
 });
 
 test("the page ignores the reason for the refusal of an earlier try", async () => {
