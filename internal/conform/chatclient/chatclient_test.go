@@ -27,6 +27,8 @@ const client = "PARLEY_ZOO_CLIENT"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(client) == "" {
+		// These tests usually wait, so run more of them than there are processors.
+		_ = flag.Set("test.parallel", "6")
 		goleak.VerifyTestMain(m)
 		return
 	}
