@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -185,10 +186,7 @@ func (o *Options) validateTogether() error {
 			return &OptionError{"web-origin", err.Error()}
 		}
 	}
-	if err := o.validateTLS(); err != nil {
-		return err
-	}
-	if err := tokensFit(o.Tokens, o.MaxLine); err != nil {
+	if err := cmp.Or(o.validateTLS(), tokensFit(o.Tokens, o.MaxLine)); err != nil {
 		return err
 	}
 	if o.HistoryRetention != "" && o.History == "" {

@@ -53,7 +53,7 @@ func upgrade(w http.ResponseWriter, r *http.Request) (nc net.Conn, early []byte,
 	return nc, append([]byte(nil), early...), true
 }
 
-// asksForUpgrade reports whether a request has the parts that a proxy passes only if it is told to.
+// asksForUpgrade reports whether a request has the parts that a proxy removes by default.
 func asksForUpgrade(r *http.Request) bool {
 	return r.ProtoAtLeast(1, 1) && has(r, "Connection", "upgrade") && has(r, "Upgrade", "websocket")
 }
