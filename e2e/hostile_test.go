@@ -134,7 +134,7 @@ func TestLongTexts(t *testing.T) {
 	tb.wait(fmt.Sprintf(`%s[0].startsWith("http://a))")`, texts))
 	tb.run(`const { matchAll } = String.prototype;
 		String.prototype.matchAll = function (form) {
-			if (this.includes("trouble")) throw new Error("no links for this text");
+			if (this.includes("trouble") && form.source.startsWith("http")) throw new Error("no links for this text");
 			return matchAll.call(this, form);
 		}`)
 	c.send("msg trouble at http://a.example")

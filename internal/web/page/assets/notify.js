@@ -25,18 +25,13 @@ const maxPerRound = 3;
 /** On Linux, Chromium crashes with all its tabs if a notification has one of these, such as U+FFFF. */
 const noncharacters = /\p{Noncharacter_Code_Point}/gu;
 
-/** @typedef {"room" | "private"} Kind */
-
-/** @param {Conversation} c @returns {Kind} */
-const kindOf = (c) => (c.name ? "private" : "room");
-
 export class Notifier {
   #button = byId("notify");
   #chat;
   #open;
   /** The newest message of each conversation for the next round. @type {Map<Conversation, Message>} */
   #waiting = new Map();
-  /** For which kinds a round follows after the present pause. Mentions must not delay private messages. @type {Set<Kind>} */
+  /** Has true while the room pauses, and false while private conversations do. */
   #pausing = new Set();
 
   /**
@@ -57,7 +52,7 @@ export class Notifier {
       this.#waiting.delete(c);
       this.#waiting.set(c, m);
       this.#limitWaiting();
-      if (!this.#pausing.has(kindOf(c))) this.#round(kindOf(c), firstPause);
+      if (!this.#pausing.has(!c.name)) this.#round(!c.name, firstPause);
     };
     chat.onread = (c) => this.#waiting.delete(c);
     this.#draw();
@@ -88,16 +83,16 @@ export class Notifier {
   }
 
   /**
-   * @param {Kind} kind
+   * @param {boolean} isRoom
    * @param {number} pause
    */
-  #round(kind, pause) {
-    const unread = [...this.#waiting].filter(([c]) => kindOf(c) === kind);
+  #round(isRoom, pause) {
+    const unread = [...this.#waiting].filter(([c]) => !c.name === isRoom);
     for (const [c] of unread) this.#waiting.delete(c);
-    this.#pausing.delete(kind);
+    this.#pausing.delete(isRoom);
     if (unread.length === 0 || inFront() || !this.#on) return;
-    this.#pausing.add(kind);
-    setTimeout(() => this.#round(kind, Math.min(growth * pause, longestPause)), pause);
+    this.#pausing.add(isRoom);
+    setTimeout(() => this.#round(isRoom, Math.min(growth * pause, longestPause)), pause);
     for (const [c, m] of unread) this.#show(c, m);
   }
 

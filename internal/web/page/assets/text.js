@@ -3,7 +3,7 @@
 // A browser would take a dash or an emoji for a part of the host, and the link would lead elsewhere.
 const inHost = /[\p{L}\p{M}\p{N}\u200c_:@%[\]-]|\.(?!\.)/u;
 
-// Chinese and Korean put no space after an address, and some letters without a case look like a slash.
+// Chinese puts no space after a link, and some letters without a case look like a slash.
 const lastLabel = /\.[a-z\d:-]+(?=[\p{Lo}\p{Lm}])/u;
 const host = `(?:(?!${lastLabel.source})(?:${inHost.source}))+(?:${lastLabel.source})?`;
 
@@ -95,20 +95,13 @@ function ordinaryPart(text, most = maxUnusual) {
   return text;
 }
 
-/**
- * Where the script changes, Chromium on Linux looks for a font, once for each different character.
- * That takes ten seconds for all ordinary ones. This matches where it may do so, except in the small alphabets.
- */
+/** Where the script changes, a browser looks for a font for each new character (decision 54). */
 const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
-/** The code points that have begun a run on this page. */
+/** The first characters of all runs so far. */
 const familiar = new Set();
-/** More than a long chat in Japanese needs. Beyond it, each text adds only maxUnusual. */
 const maxFamiliar = 3000;
 
-/**
- * Returns the beginning of a text that needs few searches for a font. The caller must show it.
- * @param {string} text
- */
+/** Returns the beginning of a text that has few new characters. @param {string} text */
 function familiarPart(text) {
   const most = Math.max(maxFamiliar, familiar.size + maxUnusual);
   for (const { index } of text.matchAll(runs)) {

@@ -29,11 +29,7 @@ export const pauseAfter = (tries) => pauses[Math.min(tries, pauses.length - 1)];
 /** Seconds after a refusal: it lasts until the server is restarted with another setting. */
 const refusedPause = 60;
 
-/** The reason if the server answers over HTTP, and has nothing against this page. */
-export const noWebSocket = "The server answers, but a proxy or firewall does not let WebSockets pass.";
-
-/** A server that has just started looks the same. So the page shows that reason only after this many tries. */
-const triesInVain = 3;
+export const noWebSocket = "The server answers, but WebSockets do not reach it.";
 
 /** Milliseconds that an answer or a connection may take. After that the connection is lost. */
 const timeout = 10_000;
@@ -233,7 +229,7 @@ export class Wire {
     const tries = this.#tries;
     const refusal = await this.#network.getRefusal(this.#url).catch(() => "");
     if (this.#socket || this.#tries !== tries) return; // the next try has started
-    this.#refusal = refusal === noWebSocket && tries < triesInVain ? "" : refusal;
+    this.#refusal = refusal === noWebSocket && tries < 3 ? "" : refusal; // the server may have just started
     if (refusal && refusal !== noWebSocket) this.#wait(refusedPause);
     else this.#report("waiting");
   }
