@@ -54,6 +54,11 @@ func runCareful(name, address string, screen io.Writer) (err error) {
 				<-time.After(conform.DefaultTimeout / 2)
 			}
 		}
+		if name == "careful-twice-probing-each-time" {
+			if probe, err := net.Dial("tcp", address); err == nil {
+				probe.Close()
+			}
+		}
 		if conn == nil || strings.HasPrefix(name, "careful-early-twice") {
 			if name == "careful-slow" || name == "careful-early-twice-slow" && conn != nil {
 				fmt.Fprint(screen, "Connecting...")
@@ -152,6 +157,7 @@ func TestCarefulClients(t *testing.T) {
 		"careful-probing-each-time":       {"client-login", "client-reconnect", "client-quit"},
 		"careful-early-probing-each-time": {"client-reconnect"},
 		"careful-first-probing-each-time": {"client-login", "client-reconnect"},
+		"careful-twice-probing-each-time": {"client-login"},
 		"careful-probing-once":            {"client-reconnect"},
 		"careful-early-slow":              {"client-sync"},
 		"careful-asking":                  {"client-login-refused"},

@@ -74,10 +74,10 @@ func replaces(t *conform.ClientT, first *conform.Peer) bool {
 		agrees(t, first)
 	}
 	second := arrival(t, us+" again")
-	if first.IsEnded() && t.IsProbe(second) { // then the first may have been one too
-		second = arrival(t, us+" at last")
+	agrees(t, first)     // first, because its EOF may not have been read yet
+	if first.IsEnded() { // then it may have been a probe
+		second = pastProbes(t, second, us+" at last")
 	}
-	agrees(t, first)
 	agrees(t, second)
 	if second.IsEnded() || first.IsEnded() || !t.Offers("disconnect") {
 		return !second.IsEnded()

@@ -65,8 +65,18 @@ func accept(t *conform.ClientT, who string) *conform.Peer {
 		}
 	}, "connect")
 	p := arrival(t, who)
-	if t.Learned(connectID) != "" && t.IsProbe(p) { // twice may be a probe and a connection
-		return arrival(t, who+" again")
+	if t.Learned(connectID) != "" { // twice may be a probe and a connection
+		return pastProbes(t, p, who+" again")
+	}
+	return p
+}
+
+// pastProbes returns the first connection from p on that is not a probe. On a busy machine, the
+// probe of a program's start may come just before that of its user.
+func pastProbes(t *conform.ClientT, p *conform.Peer, who string) *conform.Peer {
+	const most = 3
+	for n := 0; n < most && t.IsProbe(p); n++ {
+		p = arrival(t, who)
 	}
 	return p
 }
