@@ -30,6 +30,8 @@ const (
 	// half as many, the writer merges pagesPerPart pages; see keepUp.
 	crisisParts  = 256
 	pagesPerPart = 8
+	// backlogPages is more than the lowest level of the index has after a flood, about 32 MiB.
+	backlogPages = 8192
 )
 
 // tendIndex merges new parts of the index into older ones. SQLite would do so within a commit,
@@ -56,18 +58,19 @@ func (l *Log) tendIndex() {
 	})
 }
 
-// mergeBacklog merges the parts that other programs have added, while no sender can wait for that.
-// They may be so large that tendIndex would not finish before SQLite merges them within a commit.
-// It ends at an error, such as a locked file, and leaves the rest to tendIndex.
+// mergeBacklog merges large parts that another program has added, while no sender can wait for that.
+// tendIndex would not finish before SQLite merges them within a commit. It ends at an error, such as a
+// locked file, or if a reader lets the log pile up.
 func (l *Log) mergeBacklog() {
 	const budget = 32 * mergePages
-	for pages := budget; pages >= budget; {
-		pages = 0
+	parts, size := l.file.lowestLevel()
+	if parts <= manyParts || size < backlogPages {
+		return
+	}
+	l.log.Info("merging the search index before the start", "file", l.opts.File, "parts", parts)
+	for pages := budget; pages >= budget && parts > manyParts && l.file.uncopied() <= maxPile; parts, _ = l.file.lowestLevel() {
 		err := l.file.transactUntil(time.Now(), func(tx *sql.Tx) (err error) {
-			var parts int
-			if err = tx.QueryRow(countParts).Scan(&parts); err == nil && parts > manyParts {
-				pages, err = merge(l.life, tx, budget)
-			}
+			pages, err = merge(l.life, tx, budget)
 			return err
 		})
 		if err != nil {

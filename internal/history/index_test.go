@@ -144,15 +144,31 @@ func flooded(t *testing.T, n int) (file string) {
 // would merge them within a commit, for which senders and a stop would wait.
 //
 // Rules: X-4, P-73
-func TestAStartMergesPartsOfOthers(t *testing.T) {
-	file := stored(t, "first")
-	edit(t, file, "INSERT INTO word (word, rank) VALUES ('automerge', 0), ('crisismerge', 256)")
-	edit(t, file, strings.Repeat("INSERT INTO message (at, sender, text) VALUES (0, 'bob', 'imported');", 200))
-	synctest.Test(t, func(t *testing.T) { // so the regular merge has not begun
-		if parts := open(t, history.Options{File: file}).h.Parts(); parts > 32 {
-			t.Errorf("the index has %d parts", parts)
-		}
-	})
+func TestAStartMergesLargeParts(t *testing.T) {
+	for name, c := range map[string]struct {
+		words         int
+		reads, merges bool
+	}{
+		"large":                         {800, false, true},
+		"small, as after a flood":       {10, false, false},
+		"a reader lets the log pile up": {800, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := stored(t, "first")
+			edit(t, file, "INSERT INTO word (word, rank) VALUES ('automerge', 0), ('crisismerge', 256), ('pgsz', 64)")
+			edit(t, file, strings.Repeat(fmt.Sprintf(`INSERT INTO message (at, sender, text) SELECT 0, 'bob', group_concat(hex(randomblob(3)), ' ')
+				FROM (WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n LIMIT %d) SELECT i FROM n);`, c.words), 100))
+			if c.reads {
+				defer holdSnapshot(t, file)()
+				edit(t, file, "CREATE TABLE pile AS SELECT zeroblob(17 << 20)")
+			}
+			synctest.Test(t, func(t *testing.T) { // so the regular merge has not begun
+				if parts := open(t, history.Options{File: file}).h.Parts(); parts <= 32 != c.merges {
+					t.Errorf("the index has %d parts", parts)
+				}
+			})
+		})
+	}
 }
 
 // Each step of a removal adds a part to the index. At 256 parts, SQLite would merge them while senders wait.

@@ -7,12 +7,28 @@ import (
 	"slices"
 )
 
+// readLevels reads the list of the index's levels and parts.
+const readLevels = "SELECT block FROM word_data WHERE id = 10"
+
+// countAt is the offset of the number of levels in that list. It follows a cookie.
+const countAt = 4
+
+// lowestLevel measures the level to which each commit adds a part. After an error, it is empty.
+func (f *file) lowestLevel() (parts, pages uint64) {
+	r := varints{at: countAt}
+	_ = f.write.QueryRow(readLevels).Scan(&r.data)
+	r.next() // the number of levels
+	r.next() // the number of parts
+	r.next() // the number of writes
+	return r.level()
+}
+
 // trimLevels removes the empty levels that a merge of the whole index leaves behind. FTS5 drops the words
 // of expired messages only at the top level, and each level makes that four times rarer. No command
 // removes a level, except a rebuild, for which senders would wait (decision 0055).
 func trimLevels(tx *sql.Tx) (more bool, err error) {
 	var record []byte
-	if err := tx.QueryRow("SELECT block FROM word_data WHERE id = 10").Scan(&record); err != nil {
+	if err := tx.QueryRow(readLevels).Scan(&record); err != nil {
 		return false, err
 	}
 	_, err = tx.Exec("UPDATE word_data SET block = ? WHERE id = 10", withFewerLevels(record))
@@ -24,7 +40,6 @@ func trimLevels(tx *sql.Tx) (more bool, err error) {
 //
 // FTS5's manual has the format under "Structure Record Format". A record in another one is returned as it is.
 func withFewerLevels(record []byte) []byte {
-	const countAt = 4 // the number of levels follows a cookie
 	r := varints{data: record, at: countAt}
 	count := r.next()
 	if r.at != countAt+1 {
@@ -36,12 +51,8 @@ func withFewerLevels(record []byte) []byte {
 	var empty []int // offsets
 	for range count {
 		start := r.at
-		r.next() // the number of parts in a merge
-		for parts := r.next(); parts > 0 && r.at < len(record); parts-- {
-			_, first, last := r.next(), r.next(), r.next()
-			pages += last - first + 1
-		}
-		if r.at == start+2 {
+		_, more := r.level()
+		if pages += more; r.at == start+2 {
 			empty = append(empty, start)
 		}
 	}
@@ -73,4 +84,14 @@ func (r *varints) next() (n uint64) {
 		}
 	}
 	return n
+}
+
+// level reads one level of the list.
+func (r *varints) level() (parts, pages uint64) {
+	r.next() // the number of parts in a merge
+	for count := r.next(); parts < count && r.at < len(r.data); parts++ {
+		_, first, last := r.next(), r.next(), r.next()
+		pages += last - first + 1
+	}
+	return parts, pages
 }
