@@ -195,7 +195,8 @@ func TestPrivateMessagesLongAfterEOF(t *testing.T) {
 		now = now.Add(time.Second / 2)
 	}
 	amy.Receive(now, []byte("privmsg amy mine\n"))
-	if got, want := output(&bob), "loginok\nmsgok 1\nmsgok 1\n"+proto.MsgBusy; got != want {
+	bob.Receive(now, []byte("privmsg amy later\n"))
+	if got, want := output(&bob), "loginok\nmsgok 1\nmsgok 1\n"+proto.MsgBusy+proto.MsgBusy; got != want {
 		t.Errorf("bob got %q, want %q", got, want)
 	}
 	if got := output(&amy); !strings.HasSuffix(got, "privmsg bob still\nprivmsg amy mine\nmsgok 1\n") {

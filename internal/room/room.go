@@ -86,7 +86,7 @@ type Member struct {
 	knowsNames, knowsMessages bool
 
 	awaitsTurn bool // on a single server: for a long answer
-	toItself   bool // the latest request is a private message to the member's own name
+	toItself   bool // the member is sending a private message to its own name
 }
 
 // Join begins the session of a new peer, as a member of r (P-12).
@@ -103,12 +103,14 @@ func (m *Member) Receive(now time.Time, b []byte) {
 
 // Ask implements [session.Room].
 func (m *Member) Ask(a session.Ask) (r session.Reply, ok bool) {
-	m.toItself = a.Kind == session.Whisper && a.Name == m.Name()
 	if a.Kind == session.Page || a.Kind == session.Search {
 		m.query.find(a)
 		return r, false
 	}
-	return m.room.ask(m, a)
+	m.toItself = a.Kind == session.Whisper && a.Name == m.Name() // every room delivers that at once
+	r, ok = m.room.ask(m, a)
+	m.toItself = false
+	return r, ok
 }
 
 // Deliver, Busy and NameLost implement [hub.Recipient].
