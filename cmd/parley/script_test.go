@@ -80,8 +80,8 @@ func address(ts *testscript.TestScript, neg bool, args []string) {
 			switch service {
 			case "chat":
 				ts.Setenv("port", port)
-			case "web":
-				ts.Setenv("webport", port)
+			case "web", "admin":
+				ts.Setenv(service+"port", port)
 			}
 		}
 		return nil

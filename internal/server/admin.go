@@ -29,7 +29,7 @@ func (s *Server) administration(name, address string, pages http.Handler, known 
 		server: s, name: name, option: name, address: onLoopback(address), private: true,
 		visits: newGate(maxAdminVisits, Admission{MaxConnsPerIP: maxAdminVisits / 2}),
 	}
-	svc.http = s.newHTTP(ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout, func(nc net.Conn, state http.ConnState) {
+	svc.http = s.newHTTP(s.ownHost(ownPages(inTime(pages)), known), adminAnswerTimeout, func(nc net.Conn, state http.ConnState) {
 		ignoreBody(nc, state)
 		svc.unused.track(nc, state)
 	})
@@ -126,7 +126,7 @@ func whileThere(r *http.Request) (context.Context, context.CancelFunc) {
 // ownHost admits only requests to an address, to localhost or to a name of ours. A web page whose
 // host name was pointed at this machine is refused. Browsers always name a host, but HAProxy's health
 // checks do not.
-func ownHost(next http.Handler, ours []web.Origin) http.Handler {
+func (s *Server) ownHost(next http.Handler, ours []web.Origin) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host
 		if h, _, err := net.SplitHostPort(host); err == nil {
@@ -134,6 +134,10 @@ func ownHost(next http.Handler, ours []web.Origin) http.Handler {
 		}
 		if r.Host != "" && host != "localhost" && net.ParseIP(strings.Trim(host, "[]")) == nil &&
 			!slices.ContainsFunc(ours, func(o web.Origin) bool { return o.HasName(r.Host) }) {
+			if _, err := web.ParseOrigin(host); err != nil {
+				host = "" // no setting allows it
+			}
+			s.logForeign("Host", r.Host, host)
 			http.Error(w, "use the address of this machine, or allow its name with --web-origin", http.StatusForbidden)
 			return
 		}
