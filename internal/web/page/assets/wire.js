@@ -71,6 +71,8 @@ export class Wire {
   /** The answer whose block is not complete yet. @type {Answer | null} */
   #partial = null;
   #tries = 0;
+  /** Tries in a row after which HTTP worked. One may be the end of an outage. */
+  #blocked = 0;
   #until = 0;
   /** The present timeout. */
   #patience = timeout;
@@ -112,7 +114,7 @@ export class Wire {
     socket.onopen = () => {
       this.#setTimeout(false);
       this.#opened = true;
-      this.#code = 0;
+      this.#code = this.#blocked = 0;
       this.#refusal = "";
       this.#listener.trace("note", `connected to ${this.#url}`);
       this.#report("open");
@@ -211,7 +213,7 @@ export class Wire {
     for (const { reject } of this.#pending.splice(0)) reject(new Disconnected("connection lost"));
     if (this.#farewell) return this.#report("waiting");
     this.#wait(pauseAfter(this.#tries++));
-    if (!this.#opened) this.#checkRefusal();
+    if (!this.#opened) this.#checkRefusal(code);
   }
 
   /** @param {number} seconds until the next try */
@@ -224,12 +226,13 @@ export class Wire {
     this.#report("waiting");
   }
 
-  /** Asks the server whether it refuses this page. If it does, frequent tries are useless. */
-  async #checkRefusal() {
+  /** Asks the server whether it refuses this page. If it does, frequent tries are useless. @param {number} code */
+  async #checkRefusal(code) {
     const tries = this.#tries;
     const refusal = await this.#network.getRefusal(this.#url).catch(() => "");
     if (this.#socket || this.#tries !== tries) return; // the next try has started
-    this.#refusal = refusal === noWebSocket && tries < 3 ? "" : refusal; // the server may have just started
+    this.#blocked = code && refusal === noWebSocket ? this.#blocked + 1 : 0;
+    this.#refusal = refusal === noWebSocket && this.#blocked < 3 ? "" : refusal;
     if (refusal && refusal !== noWebSocket) this.#wait(refusedPause);
     else this.#report("waiting");
   }

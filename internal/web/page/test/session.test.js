@@ -603,6 +603,16 @@ test("the page says if only its WebSocket fails, and tries as often as before", 
   }
 });
 
+test("the end of an outage does not look like that, even if the browser delays the next tries", async () => {
+  for (const [answer, code] of [...Array(5).fill(["", 1006]), [noWebSocket, 1006], ...Array(3).fill([noWebSocket, 0])]) {
+    refusal = answer;
+    socket.close(code); // 0: the page has given up
+    await settle();
+    assert.equal(session.link.refusal, "");
+    session.wake();
+  }
+});
+
 test("the page ignores the reason for the refusal of an earlier try", async () => {
   refusal = "no";
   socket.close();
