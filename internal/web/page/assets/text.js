@@ -101,9 +101,9 @@ const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
 const familiar = new Set();
 const maxFamiliar = 3000;
 
-/** Returns the beginning of a text that has few new characters. @param {string} text */
-function familiarPart(text) {
-  const most = Math.max(maxFamiliar, familiar.size + maxUnusual);
+/** Returns the beginning of a text that has few new characters. @param {string} text @param {number} few */
+function familiarPart(text, few) {
+  const most = Math.max(maxFamiliar, familiar.size + few);
   for (const { index } of text.matchAll(runs)) {
     const first = text.codePointAt(index);
     if (familiar.size === most && !familiar.has(first)) return text.slice(0, index);
@@ -130,7 +130,8 @@ export function shareOf(texts) {
  */
 export function visibleOf(texts, most = folded) {
   const share = new RegExp(`^.{0,${Math.min(most, shareOf(texts))}}`, "su"); // slice would count an emoji twice
-  return texts.map((text) => familiarPart(ordinaryPart(share.exec(text)?.[0] ?? "")).length);
+  const few = Math.min(maxUnusual, Math.ceil(2000 / texts.length));
+  return texts.map((text) => familiarPart(ordinaryPart(share.exec(text)?.[0] ?? ""), few).length);
 }
 
 /**

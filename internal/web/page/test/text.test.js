@@ -244,4 +244,6 @@ test("after thousands of different characters, a text may change its script only
     visibleOf(others),
     others.map((text) => text.length),
   );
+  const many = Array.from({ length: 1000 }, (_, n) => [0, 1, 2].map((i) => `a${String.fromCharCode(0xac00 + 3 * n + i)}`).join(""));
+  assert.equal(visibleOf(many).at(-1), 5, "texts that appear at once share the new characters");
 });
