@@ -43,6 +43,7 @@ incomplete lines.`, port),
 					return usagef("%q is not one address; write -- before the program to check", strings.Join(addresses, " "))
 				}
 				f.opts.Again = again(cmd, addresses, command)
+				f.opts.Hurry = !cmd.Flags().Changed("limit") // a grade names its limit, and must not depend on the load
 				return f.server(cmd.Context(), w, addresses, port, command)
 			})
 		},

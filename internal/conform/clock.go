@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 )
@@ -111,15 +112,27 @@ func (e limitError) Error() string {
 	return fmt.Sprintf(OutOfTime+" %v; raise --limit to give them more time, or look for a sleep or a loop that ignores EOF", e.limit)
 }
 
-// limited returns a context that ends after limit on this clock; 0 is no limit. The context
-// has no deadline, because a dialer would then fail a moment before the context ends.
-func (c *clock) limited(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+// limited returns a context that ends at [Options.Limit]. The context has no deadline, because a
+// dialer would then fail a moment before the context ends.
+func (r *run) limited(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit, began := r.opts.Limit, time.Now()
 	if limit == 0 {
 		return ctx, func() {}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	stop := c.after(limit, func() { cancel(limitError{limit}) })
-	return ctx, func() { stop(); cancel(nil) }
+	stop := r.clock.after(limit, func() { cancel(limitError{limit}) })
+	stopHurry := every(time.Second, func() {
+		if r.opts.Hurry && time.Since(began) > limit && r.hasFailure() {
+			cancel(limitError{limit})
+		}
+	})
+	return ctx, func() { stop(); stopHurry(); cancel(nil) }
+}
+
+func (r *run) hasFailure() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.checks, func(c *Check) bool { return r.results[c.ID].Status == Failed })
 }
 
 // whyOver returns why the run of ctx has ended.

@@ -3,6 +3,7 @@ package conform
 import (
 	"context"
 	"net"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,6 +52,30 @@ func TestLimitOnABusyMachine(t *testing.T) {
 			}
 			if got := report.Results[0].Status; got != want || (report.Broken == "") != (want == Passed) {
 				t.Errorf("missed %v: %s; broken: %q", missed, got, report.Broken)
+			}
+		})
+	}
+}
+
+// A wrong server can make the machine busy itself, for example with a loop that ignores EOF.
+func TestHurryOnABusyMachine(t *testing.T) {
+	for fails, want := range map[bool]Status{false: Passed, true: Skipped} {
+		synctest.Test(t, func(t *testing.T) {
+			first := &Check{ID: "first", Target: Client, Phase: Alone, TestClient: func(t *ClientT) {
+				if fails {
+					t.Fail(WrongLine, "this", "that")
+				}
+			}}
+			slow := &Check{ID: "slow", Target: Client, Phase: Alone, TestClient: func(t *ClientT) {
+				t.clock.miss(time.Minute)
+				t.Pause(6 * time.Second)
+			}}
+			report, err := Run(t.Context(), Client, []*Check{first, slow}, Options{Programs: noPrograms{}, Limit: 3 * time.Second, Hurry: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := report.Results[1].Status; got != want || strings.HasPrefix(report.Broken, OutOfTime) != fails {
+				t.Errorf("after a failure (%v): %s; broken: %q", fails, got, report.Broken)
 			}
 		})
 	}

@@ -36,6 +36,7 @@ type Options struct {
 	SpamBlock time.Duration             // how long the server blocks for spam (P-60); default [DefaultSpamBlock]
 	Workers   int                       // number of checks in parallel; default [DefaultWorkers]
 	Limit     time.Duration             // how long the whole run may take on a quiet machine; 0 is no limit
+	Hurry     bool                      // once a check has failed, Limit holds on a busy machine too
 	Once      bool                      // does not repeat failed checks, so chance may decide
 	Again     func(flags string) string // returns the command that repeats this run with more flags, for reports
 

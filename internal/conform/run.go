@@ -28,7 +28,7 @@ func Run(ctx context.Context, target Target, checks []*Check, opts Options) (*Re
 		ended: make(map[string]chan struct{}), results: make(map[string]Result),
 	}
 	defer r.clock.start()()
-	ctx, cancel := r.clock.limited(ctx, opts.Limit)
+	ctx, cancel := r.limited(ctx)
 	defer cancel()
 	r.ctx, r.giveUp = context.WithCancelCause(ctx)
 	defer r.giveUp(nil)
