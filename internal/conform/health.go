@@ -2,9 +2,13 @@ package conform
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"io"
+	"net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -119,9 +123,24 @@ func (r *run) isDead() (how string) {
 	if err != nil {
 		return fmt.Sprintf("the server no longer accepts connections: %s", plainly(err))
 	}
-	_ = conn.Close()
+	var left sync.WaitGroup
+	defer left.Wait()
+	left.Go(func() { r.leave(conn) })
 	// A mistake here skips all other checks, and their connections may still wait to be accepted.
 	return r.isDeaf(loopTimeouts * r.opts.Timeout)
+}
+
+// leave ends a connection like [ServerT.close]. Until the server has closed its side, the client may
+// still be in its list, and the next check would not be alone.
+func (r *run) leave(conn net.Conn) {
+	defer conn.Close()
+	if half, ok := conn.(interface{ CloseWrite() error }); !ok || half.CloseWrite() != nil {
+		return
+	}
+	soon, cancel := r.clock.within(r.ctx, farewell)
+	defer cancel()
+	context.AfterFunc(soon, func() { _ = conn.Close() })
+	_, _ = io.Copy(io.Discard, conn)
 }
 
 // isDeaf returns how the server was found to answer nobody, or "". Its second chance lasts

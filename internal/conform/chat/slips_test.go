@@ -42,7 +42,7 @@ class Client(socketserver.StreamRequestHandler):
                 time.sleep(0.1 * (slip == "announce logins, pad errors" and not line.startswith(b"login")))
                 with lock:
                     self.send(self.answer(*line.decode().strip().split(" ", 1)))
-        time.sleep({"share names": 0.3, "share names and stay": 60}.get(slip, 0))
+        time.sleep({"share names": 0.3, "share names and stay": 60, "skip the first": 0.05 * (not self.sent)}.get(slip, 0))
         with lock:
             clients.remove(self)
             for c in clients * (slip == "publish departures"):
@@ -204,7 +204,7 @@ func TestSlips(t *testing.T) {
 		{"", "msg-answered", conform.DialectCourse, conform.Passed, ""}, // it refuses a message to nobody
 		{"", "privmsg-to-anonymous", conform.DialectCourse, conform.Remark, "given name"},
 		{"", "privmsg-to-anonymous", conform.DialectParley, conform.Failed, "given name"},
-		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"},
+		{"skip the first", "privmsg-whole-name", conform.DialectCourse, conform.Failed, "first index"}, // it forgets a silent client late
 		{"keep the recipient", "privmsg-to-one-who-left", conform.DialectCourse, conform.Failed, "previous recipient"},
 		{"unended private msgok", "privmsg-delivered", conform.DialectCourse, conform.Failed, "newline"},
 		{"small queue", "crowd-each-once", conform.DialectCourse, conform.Failed, "queue"},
