@@ -31,6 +31,7 @@ func (s *Server) browsers(opts Options) *service {
 	svc.visits = newGate(s.maxVisits, opts.forPage(s.proxies.HTTP))
 	svc.visits.share = max(s.maxVisits*3/4, connsOfBrowser) // a class may share an address, but others need room too
 	svc.downloads = newGate(0, opts.forPage(nil))
+	svc.downloads.share = svc.visits.share
 	svc.secure = s.secure
 	svc.http = s.newHTTP(web.New(web.Options{
 		Origins: origins(opts), Refused: s.logForeign, Board: opts.Board != Off, Serve: svc.browse, Go: s.goWithConnection,

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"parley/internal/server"
 )
 
 // An answer that only waits in the kernel would hold a place of the page under the proxy's address.
@@ -14,17 +16,34 @@ import (
 // Rules: P-72
 func TestUnsentDownloadsCount(t *testing.T) {
 	opts, _ := behindProxy(t)
+	if n := hoardDownloads(t, opts); n >= 20 {
+		t.Errorf("one client has %d downloads that it does not read", n)
+	}
+}
+
+// Even without a limit for addresses, a client of a proxy cannot close the page to the others.
+//
+// Rules: P-72
+func TestDownloadsLeaveRoomOnThePage(t *testing.T) {
+	opts, _ := behindProxy(t)
+	opts.MaxConnsPerIP, opts.MemoryLimit = 0, 32<<20 // 64 places
+	if n := hoardDownloads(t, opts); n != 48 {
+		t.Errorf("one client has %d downloads, want 48", n)
+	}
+}
+
+// hoardDownloads begins downloads through a proxy and does not read them. It counts them up to the first refusal.
+func hoardDownloads(t *testing.T, opts server.Options) (n int) {
+	t.Helper()
 	opts.Downloads = t.TempDir()
 	// Linux's default window takes about 128 KiB of this, and the server's kernel takes the rest.
 	os.WriteFile(filepath.Join(opts.Downloads, "SHA256SUMS"), make([]byte, 200_000), 0o600)
 	_, addrs := start(t, opts)
-	for range 20 {
-		answer := dial(t, addrs["web"]).ask("GET /get/SHA256SUMS HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\n\r")
-		if strings.Contains(answer, "503") {
-			return
-		}
+	const request = "GET /get/SHA256SUMS HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\n\r"
+	for n < 60 && !strings.Contains(dial(t, addrs["web"]).ask(request), "503") {
+		n++
 	}
-	t.Error("one client has 20 downloads that it does not read")
+	return n
 }
 
 // On a link that a class shares, TCP can pause for longer than the chat's write timeout.
