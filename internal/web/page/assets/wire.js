@@ -231,7 +231,7 @@ export class Wire {
     const tries = this.#tries;
     const refusal = await this.#network.getRefusal(this.#url).catch(() => "");
     if (this.#socket || this.#tries !== tries) return; // the next try has started
-    this.#blocked = code && refusal === noWebSocket ? this.#blocked + 1 : 0;
+    this.#blocked = refusal === noWebSocket ? this.#blocked + Math.sign(code) : 0;
     this.#refusal = refusal === noWebSocket && this.#blocked < 3 ? "" : refusal;
     if (refusal && refusal !== noWebSocket) this.#wait(refusedPause);
     else this.#report("waiting");

@@ -601,6 +601,9 @@ test("the page says if only its WebSocket fails, and tries as often as before", 
     mock.timers.tick(5000);
     assert.notEqual(socket, failed);
   }
+  socket.close(0); // after many failures, Firefox delays a try until the page gives up
+  await settle();
+  assert.equal(session.link.refusal, noWebSocket);
 });
 
 test("the end of an outage does not look like that, even if the browser delays the next tries", async () => {
