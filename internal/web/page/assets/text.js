@@ -97,16 +97,19 @@ function ordinaryPart(text, most = maxUnusual) {
 
 /** Where the script changes, a browser looks for a font for each new character (decision 54). */
 const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
-/** The first characters of all runs so far. */
+/** The first characters of the latest runs. */
 const familiar = new Set();
 const maxFamiliar = 3000;
 
 /** Returns the beginning of a text that has few new characters. @param {string} text @param {number} few */
 function familiarPart(text, few) {
-  const most = Math.max(maxFamiliar, familiar.size + few);
   for (const { index } of text.matchAll(runs)) {
     const first = text.codePointAt(index);
-    if (familiar.size === most && !familiar.has(first)) return text.slice(0, index);
+    if (!familiar.delete(first) && familiar.size === maxFamiliar) {
+      if (few-- === 0) return text.slice(0, index);
+      const [oldest] = familiar;
+      familiar.delete(oldest);
+    }
     familiar.add(first);
   }
   return text;
