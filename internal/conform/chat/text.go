@@ -78,6 +78,7 @@ var text = []*conform.Check{
 				arrives(t, peers[0], peers[1], t.Text("a"+harmful+"b"), t.Text("a"+replaced(harmful)+"b"))
 			}
 			replacedInPrivate(t, peers, controls()...)
+			replacedInInbox(t, "\x1b\v\f\x1c\x1d\x1e\u0085\u009b") // these end a line or begin a terminal's command
 		},
 	},
 	{

@@ -92,6 +92,7 @@ func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 		{"text-broken", "privmsg ", "\xff"},
 		{"text-line-separators", "privmsg ", "\u2029"},
 		{"text-line-separators", "msg a\u2028\u2029", "\u2028"}, // the message for an inbox
+		{"text-control", "msg a\x1b\v", "\u0085"},               // the same
 	} {
 		opts := through(address, func(conn net.Conn) net.Conn { return leakyConn{conn, test.command, test.harmful} })
 		if r := runAlone(t, test.check, opts); r.Status != conform.Failed {
