@@ -54,7 +54,7 @@ func violation(reason string) error { return &closing{code: protocolError, reaso
 
 // absurdLength is a length of a frame, in bytes, that only a broken client announces. All its
 // further frames would pass for payload (P-91).
-const absurdLength = 4 << 30
+const absurdLength = 1 << 30
 
 // header is the beginning of a frame.
 type header struct {

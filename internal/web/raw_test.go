@@ -140,7 +140,7 @@ func TestViolations(t *testing.T) {
 		code int
 	}{
 		"no mask":                  {"\x81\x03one", 1002},
-		"a frame of 4 GiB":         {"\x81\xff\x00\x00\x00\x01\x00\x00\x00\x00", 1002},
+		"a frame of 2 GiB":         {"\x81\xff\x00\x00\x00\x00\x80\x00\x00\x00", 1002},
 		"absurd length":            {"\x81\xff\xff\xff\xff\xff\xff\xff\xff\xff", 1002},
 		"long form of 1":           {"\x81\xfe\x00\x01\x00\x00\x00\x00x", 1002},
 		"longest form of 1":        {"\x81\xff\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00x", 1002},
