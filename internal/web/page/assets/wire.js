@@ -226,12 +226,13 @@ export class Wire {
     this.#report("waiting");
   }
 
-  /** Asks the server whether it refuses this page. If it does, frequent tries are useless. @param {number} code */
+  /** If the server refuses this page, frequent tries are useless. @param {number} code */
   async #checkRefusal(code) {
     const tries = this.#tries;
     const refusal = await this.#network.getRefusal(this.#url).catch(() => "");
     if (this.#socket || this.#tries !== tries) return; // the next try has started
-    this.#blocked = refusal === noWebSocket ? this.#blocked + Math.sign(code) : 0;
+    if (refusal !== noWebSocket) this.#blocked = 0;
+    else if (code || !this.#code) this.#blocked++; // after failures, Firefox delays a try beyond our timeout
     this.#refusal = refusal === noWebSocket && this.#blocked < 3 ? "" : refusal;
     if (refusal && refusal !== noWebSocket) this.#wait(refusedPause);
     else this.#report("waiting");

@@ -606,6 +606,16 @@ test("the page says if only its WebSocket fails, and tries as often as before", 
   assert.equal(session.link.refusal, noWebSocket);
 });
 
+test("the page says so too if a proxy never answers", async () => {
+  refusal = noWebSocket;
+  for (let i = 0; i < 3; i++) {
+    session.wake();
+    socket.close(0);
+    await settle();
+  }
+  assert.equal(session.link.refusal, noWebSocket);
+});
+
 test("the end of an outage does not look like that, even if the browser delays the next tries", async () => {
   for (const [answer, code] of [...Array(5).fill(["", 1006]), [noWebSocket, 1006], ...Array(3).fill([noWebSocket, 0])]) {
     refusal = answer;
