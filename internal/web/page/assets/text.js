@@ -1,4 +1,4 @@
-// Functions for texts: links, times, names and control characters.
+// Links, times, names and control characters.
 
 // A browser would take a dash or an emoji for a part of the host, and the link would lead elsewhere.
 const inHost = /[\p{L}\p{M}\p{N}\u200c_:@%[\]-]|\.(?!\.)/u;
@@ -101,12 +101,13 @@ const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
 const familiar = new Set();
 const maxFamiliar = 3000;
 
-/** Returns the beginning of a text that has few new characters. @param {string} text @param {number} few */
-function familiarPart(text, few) {
+/** Returns the beginning of a text that has few new characters. @param {string} text @param {{ left: number }} all */
+function familiarPart(text, all) {
+  let few = maxUnusual;
   for (const { index } of text.matchAll(runs)) {
     const first = text.codePointAt(index);
     if (!familiar.delete(first) && familiar.size === maxFamiliar) {
-      if (few-- === 0) return text.slice(0, index);
+      if (few-- === 0 || all.left-- <= 0) return text.slice(0, index);
       const [oldest] = familiar;
       familiar.delete(oldest);
     }
@@ -133,8 +134,8 @@ export function shareOf(texts) {
  */
 export function visibleOf(texts, most = folded) {
   const share = new RegExp(`^.{0,${Math.min(most, shareOf(texts))}}`, "su"); // slice would count an emoji twice
-  const few = Math.min(maxUnusual, Math.ceil(2000 / texts.length));
-  return texts.map((text) => familiarPart(ordinaryPart(share.exec(text)?.[0] ?? ""), few).length);
+  const all = { left: 2000 };
+  return texts.map((text) => familiarPart(ordinaryPart(share.exec(text)?.[0] ?? ""), all).length);
 }
 
 /**
@@ -281,10 +282,10 @@ const time = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-di
 const moment = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
 const date = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long", year: "numeric" });
 
-/** Returns the time of day. @param {Date} t */
+/** The time of day. @param {Date} t */
 export const clock = (t) => time.format(t);
 
-/** Returns the date and the time. @param {Date} t */
+/** @param {Date} t */
 export const fullTime = (t) => moment.format(t);
 
 /**

@@ -245,7 +245,8 @@ test("after thousands of different characters, a text may change its script only
     others.map((text) => text.length),
   );
   const many = Array.from({ length: 1000 }, (_, n) => [0, 1, 2].map((i) => `a${String.fromCharCode(0xac00 + 3 * n + i)}`).join(""));
-  assert.equal(visibleOf(many).at(-1), 5, "texts that appear at once share the new characters");
+  const shown = visibleOf(many);
+  assert.deepEqual([shown[0], shown.at(-1)], [6, 1], "texts that appear at once share the new characters");
   for (let i = 10_000; i < 13_000; i++) visibleOf([han(i)]);
   assert.equal(visibleOf([mixed[0]])[0], 41, "a sender cannot make all characters familiar, a few at a time");
 });
