@@ -171,12 +171,10 @@ func (svc *service) limitDownloads(next http.Handler) http.Handler {
 	})
 }
 
-// awaitSent waits until the kernel has sent an answer, at most for answerTimeout. Afterwards a tail
-// would count only for the proxy, which has no limit. A close ends the wait.
+// awaitSent treats the tail of a download like the rest of it. After the handler, a tail
+// would count only for the proxy, which has no limit.
 func (v *visitor) awaitSent(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).Flush() // a failed write can leave a tail too
-	until := time.Now().Add(answerTimeout)
-	for pause := time.Millisecond; v.HasTail() && time.Now().Before(until); pause = min(2*pause, 50*time.Millisecond) {
-		time.Sleep(pause) // short at first, because the proxy's next request waits meanwhile
+	if http.NewResponseController(w).Flush() != nil || !v.Drain() {
+		v.Reset()
 	}
 }

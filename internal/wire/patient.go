@@ -199,10 +199,35 @@ func IsBroken(c net.Conn) (broken bool) {
 	return broken
 }
 
-// HasTail reports whether a close would leave a [Tail] now.
-func (p *Patient) HasTail() (has bool) {
+// Drain waits until a close would leave no [Tail], or the connection is closed. It reports false
+// if a write would fail first: after the timeout without progress, or at the deadline.
+func (p *Patient) Drain() bool {
+	since := time.Now()
+	// The pause is short at first, because a next request may wait meanwhile.
+	for pause := time.Millisecond; p.hasTail(); pause = min(2*pause, 50*time.Millisecond) {
+		if p.hasTaken() {
+			since = time.Now()
+		}
+		if p.expired() || time.Since(since) >= p.Timeout {
+			return false
+		}
+		time.Sleep(pause)
+	}
+	return true
+}
+
+func (p *Patient) hasTail() (has bool) {
 	control(p.Conn, func(fd uintptr) { has = notSent(int(fd)) > 0 })
 	return has
+}
+
+// Reset breaks the connection, and discards its output. Close is still due, but no longer calls BeforeClose.
+func (p *Patient) Reset() {
+	p.closing.Do(func() {})
+	if tcp, ok := p.Conn.(interface{ SetLinger(int) error }); ok {
+		_ = tcp.SetLinger(0) // fails only if the connection is closed
+	}
+	_ = p.Conn.Close()
 }
 
 // control calls f with the socket, if there is one and it is open.
