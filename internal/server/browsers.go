@@ -95,8 +95,10 @@ var endings = map[session.Reason]web.Ending{
 func (b browser) Closing() {
 	reason := b.Peer.(interface{ Reason() session.Reason }).Reason()
 	ending := endings[reason]
-	// Behind a proxy, no limit for its address covers the HTTP place that a refused browser keeps.
-	if r, ok := b.Peer.(*refused); ok && !r.part() {
+	// A refused browser must not wait in its HTTP place. Behind a proxy, no limit for its address covers that.
+	if r, ok := b.Peer.(*refused); ok && r.part() {
+		visitorOf(b.nc).leave()
+	} else if ok {
 		ending = web.Crowded
 	}
 	b.end(ending)
@@ -107,7 +109,7 @@ func (b browser) Closing() {
 }
 
 // browse serves one WebSocket until it ends. Without a place in the chat, the
-// connection keeps its HTTP place to the end.
+// connection keeps its HTTP place until it is closing.
 func (svc *service) browse(nc net.Conn, end func(web.Ending)) {
 	if !visitorOf(nc).stay() {
 		_ = nc.Close()

@@ -16,7 +16,7 @@ import (
 // Rules: P-72
 func TestUnsentDownloadsCount(t *testing.T) {
 	opts, _ := behindProxy(t)
-	if n := hoardDownloads(t, opts); n >= 20 {
+	if n, _ := hoardDownloads(t, opts); n >= 20 {
 		t.Errorf("one client has %d downloads that it does not read", n)
 	}
 }
@@ -27,13 +27,26 @@ func TestUnsentDownloadsCount(t *testing.T) {
 func TestDownloadsLeaveRoomOnThePage(t *testing.T) {
 	opts, _ := behindProxy(t)
 	opts.MaxConnsPerIP, opts.MemoryLimit = 0, 32<<20 // 64 places
-	if n := hoardDownloads(t, opts); n != 48 {
+	n, page := hoardDownloads(t, opts)
+	if n != 48 {
 		t.Errorf("one client has %d downloads, want 48", n)
+	}
+	// Refused WebSockets wait for a close frame, and would take the other places.
+	const banned = "GET /ws HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.66\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +
+		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r"
+	for i := range 30 {
+		c := dial(t, page)
+		if status := c.ask(banned); !strings.Contains(status, "101") {
+			t.Fatalf("after %d refused WebSockets, the page answers %q", i, status)
+		}
+		if _, err := c.lines.ReadBytes(0x88); err != nil { // the close frame
+			t.Fatal(err)
+		}
 	}
 }
 
 // hoardDownloads begins downloads through a proxy and does not read them. It counts them up to the first refusal.
-func hoardDownloads(t *testing.T, opts server.Options) (n int) {
+func hoardDownloads(t *testing.T, opts server.Options) (n int, page string) {
 	t.Helper()
 	opts.Downloads = t.TempDir()
 	// Linux's default window takes about 128 KiB of this, and the server's kernel takes the rest.
@@ -43,7 +56,7 @@ func hoardDownloads(t *testing.T, opts server.Options) (n int) {
 	for n < 60 && !strings.Contains(dial(t, addrs["web"]).ask(request), "503") {
 		n++
 	}
-	return n
+	return n, addrs["web"]
 }
 
 // On a link that a class shares, TCP can pause for longer than the chat's write timeout.
