@@ -379,6 +379,24 @@ func TestFilesArePrivate(t *testing.T) {
 	}
 }
 
+// An empty file is new too. Its mode stays only if somebody has chosen it.
+func TestEmptyFileBecomesPrivate(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("it has no modes")
+	}
+	for before, want := range map[fs.FileMode]fs.FileMode{0o644: 0o600, 0o640: 0o640} {
+		file := newFile(t)
+		must(t, os.WriteFile(file, nil, 0))
+		must(t, os.Chmod(file, before))
+		open(t, history.Options{File: file}).say("private").Stored()
+		for _, name := range []string{file, file + "-wal", file + "-shm"} {
+			if info, err := os.Stat(name); err != nil || info.Mode() != want {
+				t.Errorf("%s had %v: %v, %v", name, before, info.Mode(), err)
+			}
+		}
+	}
+}
+
 // Somebody moves a backup over the file and restarts the server. SQLite would apply the old
 // file's log of changes to the new one.
 func TestReplacementStaysWhole(t *testing.T) {

@@ -73,6 +73,9 @@ func newLock(name string) (*lock, error) {
 	if err != nil {
 		return nil, adviseWriter(err)
 	}
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() == 0 && info.Mode()&0o007 != 0 {
+		_ = file.Chmod(private) // as touch leaves it; if it belongs to another user, [Log.watch] warns
+	}
 	l := &lock{file: file}
 	if l.held, err = file.Stat(); err == nil {
 		l.name, err = realName(name)
