@@ -54,10 +54,13 @@ func (t *ClientT) Accept(who string) *Peer {
 	p.program, p.Arrived = t, t.rig.Wake
 	p.Read()
 	if t.Screen() == "" && t.rig.Last != "" && !t.ByHand() { // it has connected by itself, and may still be starting
-		t.await(StartTime, func() bool {
+		started := t.await(t.startTime(), func() bool {
 			_, spoke := p.Peek()
 			return spoke || p.Pending() != "" || p.IsEnded() || t.Screen() != ""
 		})
+		if !started {
+			t.noteBlocked()
+		}
 	}
 	return p
 }

@@ -135,13 +135,15 @@ func (t *ClientT) prompt() string {
 // awaitStart waits until the program shows something or connects by itself. In the second case, its
 // menu may come only after our first answer.
 func (t *ClientT) awaitStart() {
-	for range StartTime / reaction {
+	for waited := time.Duration(0); waited < t.startTime(); waited += reaction {
 		if t.Await(reaction, func() bool { return t.Screen() != "" }) || t.HasConnected() {
 			return
 		}
 		t.failIfEnded("to show its menu", 0)
 	}
-	t.Fail(Timeout, "to show its menu", "%s", LateStart)
+	if t.noteBlocked(); !t.blocked {
+		t.Fail(Timeout, "to show its menu", "%s", LateStart)
+	}
 }
 
 // awaitPrompt waits until the program has shown nothing for a while, and prompts reports true or

@@ -45,6 +45,23 @@ const StartTime = 20 * time.Second
 // LateStart is the message for a program that has missed [StartTime].
 var LateStart = "it showed nothing within " + StartTime.String() + " after its start"
 
+// startTime returns how long a program with an empty screen may take to show something.
+func (t *ClientT) startTime() time.Duration {
+	if t.run.blocks.Load() && !t.HasLeft() {
+		return t.opts.Timeout
+	}
+	return max(t.opts.Timeout, StartTime)
+}
+
+// noteBlocked follows a wait for the program's start. If its screen is still empty although it holds a
+// connection, it is not slow, but probably waits for a line. To wait in each check would take minutes.
+func (t *ClientT) noteBlocked() {
+	if t.Screen() == "" && !t.HasLeft() && !t.rig.HasEnded() {
+		t.blocked = true
+		t.run.blocks.Store(true)
+	}
+}
+
 // StartProgram starts the program with an empty screen. If the program is already
 // running, it is stopped first.
 func (t *ClientT) StartProgram() { t.start(t.opts.Programs.Listen) }
@@ -71,7 +88,7 @@ func (t *ClientT) start(listen func(context.Context) (net.Listener, error)) {
 	}
 	started, err := rig.Start(t.ctx, t.opts.Programs, listener, func(text string) { t.log.Add("program", record.Shown, text) })
 	if err == nil {
-		t.rig, t.connected, t.typedAt, t.grantedAt = started, false, 0, 0
+		t.rig, t.connected, t.blocked, t.typedAt, t.grantedAt = started, false, false, 0, 0
 	}
 	t.stopIfInterrupted()
 	switch {
@@ -229,9 +246,10 @@ func (t *ClientT) failIfEndless(endless bool) {
 func (t *ClientT) Settled(from int) string {
 	within := t.opts.Timeout
 	if t.Screen() == "" {
-		within = max(within, StartTime)
+		within = t.startTime()
 	}
 	t.Await(within, func() bool { return len(t.Screen()) > from })
+	t.noteBlocked()
 	end := t.firstMenu[max(0, len(t.firstMenu)-2):] // such as ": "
 	t.awaitPrompt(Silence, func() bool { return strings.HasSuffix(t.Screen(), end) })
 	return t.Screen()[from:]

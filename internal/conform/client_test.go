@@ -415,3 +415,31 @@ func TestCheckerLosesItsPort(t *testing.T) {
 		t.Errorf("%s: %s", result.Status, result.Message)
 	}
 }
+
+// A program that has connected and blocks is not slow to start. It gets the time for a start only once.
+func TestBlockedBeforeItsMenu(t *testing.T) {
+	if testing.Short() {
+		t.Skip("NOT RUN: it waits for 20 s; go test without -short does it")
+	}
+	t.Parallel()
+	result := runClient(t, scripted(func(p *scriptedProgram) {
+		if conn, err := net.Dial("tcp", p.address); err == nil {
+			defer conn.Close()
+			<-p.stopped
+		}
+	}), func(t *conform.ClientT) {
+		for range 2 {
+			t.StartProgram()
+			t.Accept("server")
+			t.Settled(0)
+			t.Choose("greet")
+		}
+		if t.Clock() > 2*conform.StartTime {
+			t.Fail(conform.WrongLine, "one wait", "it took %v", t.Clock())
+		}
+		t.Shows(0, "hello")
+	})
+	if !strings.Contains(result.Message, "it hangs") || result.StartedLate() {
+		t.Errorf("%s: %s; late: %v", result.Kind, result.Message, result.StartedLate())
+	}
+}

@@ -64,6 +64,7 @@ type Result struct {
 	lesson     string // see [T.Learn]
 	habit      *Habit // see [T.Overlook]
 	byHand     bool   // a person operates the program
+	blocked    bool   // see [ClientT.noteBlocked]
 	wasBusy    bool   // the machine, during the check
 	used       bool   // an earlier check has used the same start of the server program
 	unmet      bool   // see [T.Unmet]
@@ -152,7 +153,7 @@ func (r *Result) Hint() string {
 // StartedLate reports whether a client may have failed only because it has missed [StartTime].
 func (r *Result) StartedLate() bool {
 	absent := r.Kind == NotConnected || r.Kind == Timeout && r.Check.Target == Client // only it has a menu
-	return r.Check.TestClient != nil && (r.Message == LateStart || absent && r.Check.Step == 1 && r.Took >= StartTime)
+	return r.Check.TestClient != nil && !r.blocked && (r.Message == LateStart || absent && r.Check.Step == 1 && r.Took >= StartTime)
 }
 
 // hasSent reports whether the check has sent anything that could have caused the result.

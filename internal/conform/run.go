@@ -92,6 +92,7 @@ type run struct {
 
 	promptless       atomic.Bool  // a client's first menu has ended with a line feed, so later starts do not wait
 	promptlessFields sync.Map     // the same for each field
+	blocks           atomic.Bool  // a client has connected and shown nothing; see [ClientT.noteBlocked]
 	spins            atomic.Int32 // how often a client has not finished its work; see maxSpins
 
 	mu      sync.Mutex // guards all below
@@ -353,7 +354,7 @@ func (r *run) breakOff(why string) {
 
 // result returns what the check has found. ended is the value it panicked with, or nil.
 func (t *T) result(ended any) Result {
-	result := Result{Check: t.check, Status: Passed, Remarks: t.remarks, Events: t.log.Events(), Token: t.token, Began: t.log.Began, Took: time.Since(t.log.Began), overlooked: len(t.habits), lesson: t.lesson, habit: t.habit}
+	result := Result{Check: t.check, Status: Passed, Remarks: t.remarks, Events: t.log.Events(), Token: t.token, Began: t.log.Began, Took: time.Since(t.log.Began), overlooked: len(t.habits), lesson: t.lesson, habit: t.habit, blocked: t.blocked}
 	switch e := ended.(type) {
 	case nil:
 		if len(t.remarks) > 0 {

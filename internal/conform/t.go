@@ -40,6 +40,7 @@ type T struct {
 	taken     int    // see [maxTaken]
 	overheard int    // see [maxOverheardBytes]
 	lesson    string // see [T.Learn]
+	blocked   bool   // see [ClientT.noteBlocked]
 }
 
 // Step returns the step that the program has reached, or [ExtraStep] if it is finished.
