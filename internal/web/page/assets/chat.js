@@ -2,7 +2,7 @@
 // name. It has no view and no connection.
 import { clean, isAnonymous } from "./protocol.js";
 
-/** @typedef {import("./protocol.js").Line} Line */
+/** @import { Line } from "./protocol.js" */
 
 /**
  * - sent: the server has it

@@ -3,7 +3,7 @@ import { byId } from "./dom.js";
 import { bytes, clean, isName, maxLine } from "./protocol.js";
 import { tab } from "./store.js";
 
-/** @typedef {import("./chat.js").Chat} Chat */
+/** @import { Chat } from "./chat.js" */
 
 export class ComposeView {
   #chat;

@@ -5,9 +5,9 @@ import { plural } from "./protocol.js";
 import { local, tab } from "./store.js";
 import { clock, day } from "./text.js";
 
-/** @typedef {import("./chat.js").Chat} Chat */
-/** @typedef {import("./protocol.js").Line} Line */
-/** @typedef {import("./session.js").Session} Session */
+/** @import { Chat } from "./chat.js" */
+/** @import { Line } from "./protocol.js" */
+/** @import { Session } from "./session.js" */
 
 /** A dialog that the user opens with a button. */
 class Dialog {

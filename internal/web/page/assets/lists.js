@@ -1,7 +1,7 @@
 // The two lists next to the log: conversations and people.
 import { arrange, button, byId, el, face, write } from "./dom.js";
 
-/** @typedef {import("./chat.js").Chat} Chat */
+/** @import { Chat } from "./chat.js" */
 
 /** A list with a row for each name. A row stays the same element while its name is in the list. */
 class NameList {

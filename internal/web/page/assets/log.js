@@ -5,10 +5,8 @@ import { isAnonymous } from "./protocol.js";
 import { Scroll } from "./scroll.js";
 import { chunks, clock, day, fullTime, hue, mentions, ordered, pieces, sameDay, shareOf, unfolded, visibleOf } from "./text.js";
 
-/** @typedef {import("./chat.js").Chat} Chat */
-/** @typedef {import("./chat.js").Conversation} Conversation */
-/** @typedef {import("./chat.js").Message} Message */
-/** @typedef {import("./session.js").Session} Session */
+/** @import { Chat, Conversation, Message } from "./chat.js" */
+/** @import { Session } from "./session.js" */
 
 /** Messages from one person share a head if they are not further apart, in milliseconds. */
 const together = 5 * 60_000;

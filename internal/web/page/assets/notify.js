@@ -3,10 +3,8 @@ import { byId, inFront } from "./dom.js";
 import { local, nameOf } from "./store.js";
 import { mentions, ordered } from "./text.js";
 
-/** @typedef {import("./chat.js").Chat} Chat */
-/** @typedef {import("./chat.js").Conversation} Conversation */
-/** @typedef {import("./chat.js").Message} Message */
-/** @typedef {import("./session.js").Session} Session */
+/** @import { Chat, Conversation, Message } from "./chat.js" */
+/** @import { Session } from "./session.js" */
 
 const supported = "Notification" in window && isSecureContext;
 

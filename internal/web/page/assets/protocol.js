@@ -2,7 +2,7 @@
 import { client, server } from "./lines.js";
 import { harmless, plain } from "./text.js";
 
-/** @typedef {import("./lines.js").Form} Form */
+/** @import { Form } from "./lines.js" */
 
 /** The longest line that a client may send, in bytes before its LF (P-8). */
 export const maxLine = 16384;

@@ -4,11 +4,9 @@ import { lost } from "./chat.js";
 import { isName } from "./protocol.js";
 import { Disconnected, pauseAfter, Wire } from "./wire.js";
 
-/** @typedef {import("./protocol.js").Line} Line */
-/** @typedef {import("./wire.js").Link} Link */
-/** @typedef {import("./chat.js").Chat} Chat */
-/** @typedef {import("./chat.js").Conversation} Conversation */
-/** @typedef {import("./chat.js").Message} Message */
+/** @import { Line } from "./protocol.js" */
+/** @import { Link } from "./wire.js" */
+/** @import { Chat, Conversation, Message } from "./chat.js" */
 
 /** The number of messages in one request for history. */
 const pageSize = 100;

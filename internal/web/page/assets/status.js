@@ -1,7 +1,7 @@
 // The status line: the state of the connection, in words.
 
-/** @typedef {import("./chat.js").Chat} Chat */
-/** @typedef {import("./session.js").Session} Session */
+/** @import { Chat } from "./chat.js" */
+/** @import { Session } from "./session.js" */
 
 /**
  * The seconds are separate from the text, so that screen readers do not announce each of them.

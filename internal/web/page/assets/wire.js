@@ -3,7 +3,7 @@
 // Every command has one answer, in order (P-43, P-83).
 import { parse } from "./protocol.js";
 
-/** @typedef {import("./protocol.js").Line} Line */
+/** @import { Line } from "./protocol.js" */
 /** @typedef {{ line: Line, block: Line[] }} Answer the first line of an answer, and the lines that follow it */
 
 /**
