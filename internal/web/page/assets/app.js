@@ -8,8 +8,7 @@ import { LogView } from "./log.js";
 import { Notifier } from "./notify.js";
 import { Session } from "./session.js";
 import { status } from "./status.js";
-import { local, tab } from "./store.js";
-import { toggle } from "./theme.js";
+import { local, tab, toggleTheme } from "./store.js";
 import { WireView } from "./wireview.js";
 
 /**
@@ -87,7 +86,7 @@ byId("hide-wire").addEventListener("click", () => {
   showWire(false);
   byId("show-wire").focus();
 });
-byId("theme").addEventListener("click", toggle);
+byId("theme").addEventListener("click", toggleTheme);
 // After a click, the user may type on. On the button, their first space would undo the click.
 for (const id of ["notify", "theme", "show-wire", "hide-wire", "retry"]) {
   byId(id).addEventListener("click", (event) => event.detail > 0 && focusText());

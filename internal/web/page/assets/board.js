@@ -1,6 +1,6 @@
 // The class board: every three seconds it draws what the server has seen of its connections.
 import { byId, el, write } from "./dom.js";
-import { toggle } from "./theme.js";
+import { toggleTheme } from "./store.js";
 
 /**
  * @typedef {{ rule: string, text: string }} Fault
@@ -93,5 +93,5 @@ names.addEventListener("click", () => {
   document.body.classList.toggle("projector", names.ariaPressed !== "true");
   draw();
 });
-byId("theme", HTMLElement).addEventListener("click", toggle);
+byId("theme", HTMLElement).addEventListener("click", toggleTheme);
 update();

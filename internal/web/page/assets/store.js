@@ -1,5 +1,5 @@
-// Settings and drafts that survive a reload. If the browser does not store them, the page
-// has them until it is closed.
+// Settings and drafts that survive a reload, and the theme. If the browser does not store them,
+// the page has them until it is closed.
 
 /**
  * Returns the name of a value in the browser. A proxy may have several chats under one host, each at a path.
@@ -43,3 +43,21 @@ export const local = store(() => localStorage);
 
 /** For this tab only. */
 export const tab = store(() => sessionStorage);
+
+/** @param {string} theme "light", "dark", or "" for the system's */
+function show(theme) {
+  if (theme) document.documentElement.dataset.theme = theme;
+  else delete document.documentElement.dataset.theme;
+}
+
+/** Changes to the other theme. If that is the system's, the page follows the system again. */
+export function toggleTheme() {
+  const system = matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
+  const now = document.documentElement.dataset.theme || system;
+  const next = now === "dark" ? "light" : "dark";
+  const theme = next === system ? "" : next;
+  local.set("theme", theme);
+  show(theme);
+}
+
+if ("matchMedia" in globalThis) show(local.get("theme")); // unit tests have no page
