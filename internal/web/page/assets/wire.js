@@ -73,6 +73,8 @@ export class Wire {
   #tries = 0;
   /** Tries in a row after which HTTP worked. One may be the end of an outage. */
   #blocked = 0;
+  /** Close events since a connection was open. After many, Firefox delays a try beyond our timeout. */
+  #failures = 0;
   #until = 0;
   /** The present timeout. */
   #patience = timeout;
@@ -114,7 +116,7 @@ export class Wire {
     socket.onopen = () => {
       this.#setTimeout(false);
       this.#opened = true;
-      this.#code = this.#blocked = 0;
+      this.#code = this.#blocked = this.#failures = 0;
       this.#refusal = "";
       this.#listener.trace("note", `connected to ${this.#url}`);
       this.#report("open");
@@ -208,6 +210,7 @@ export class Wire {
     this.#socket.onopen = this.#socket.onmessage = this.#socket.onclose = null;
     this.#socket = this.#partial = null;
     this.#code ||= code;
+    if (code) this.#failures++;
     this.#setTimeout(false);
     this.#listener.trace("note", `connection lost${code ? `, code ${code}` : ""}${reason ? `: ${reason}` : ""}`);
     for (const { reject } of this.#pending.splice(0)) reject(new Disconnected("connection lost"));
@@ -232,7 +235,7 @@ export class Wire {
     const refusal = await this.#network.getRefusal(this.#url).catch(() => "");
     if (this.#socket || this.#tries !== tries) return; // the next try has started
     if (refusal !== noWebSocket) this.#blocked = 0;
-    else if (code || !this.#code) this.#blocked++; // after failures, Firefox delays a try beyond our timeout
+    else if (code || this.#failures < 5) this.#blocked++;
     this.#refusal = refusal === noWebSocket && this.#blocked < 3 ? "" : refusal;
     if (refusal && refusal !== noWebSocket) this.#wait(refusedPause);
     else this.#report("waiting");

@@ -606,8 +606,10 @@ test("the page says if only its WebSocket fails, and tries as often as before", 
   assert.equal(session.link.refusal, noWebSocket);
 });
 
-test("the page says so too if a proxy never answers", async () => {
+test("the page says so too if a proxy closes a connection, and never answers again", async () => {
   refusal = noWebSocket;
+  socket.open();
+  socket.close();
   for (let i = 0; i < 3; i++) {
     session.wake();
     socket.close(0);
