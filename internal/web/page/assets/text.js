@@ -116,6 +116,15 @@ function familiarPart(text, all) {
   return text;
 }
 
+const rtl = String.raw`\p{sc=Hebr}\p{sc=Arab}\p{sc=Thaa}\u0600-\u06ff`;
+/** Each of these can begin a new box in the layout. With a screen reader, a log full of boxes takes 20 s. */
+const boxing = String.raw`${rtl}\t\u200c\p{Bidi_C}`;
+const box = String.raw`\p{N}+|[${rtl}][[[${rtl}]&&[\p{L}\p{M}]] -\/:-@]*|\p{L}[^${boxing}]*|[^\p{L}\p{N}${boxing}]+|.`;
+const fewBoxes = new RegExp(`^(?:[^${boxing}]*$|(?:${box}){0,50})`, "sv");
+
+/** Returns the beginning of a text that has few boxes. Links are boxes too. @param {string} text */
+const simplePart = (text) => (fewBoxes.exec(text)?.[0] ?? "").split(/(?=https?:\/\/)/i, 11).join("");
+
 /**
  * Returns how many characters each long text gets among these texts.
  * @param {string[]} texts
@@ -135,7 +144,7 @@ export function shareOf(texts) {
 export function visibleOf(texts, most = folded) {
   const share = new RegExp(`^.{0,${Math.min(most, shareOf(texts))}}`, "su"); // slice would count an emoji twice
   const all = { left: 2000 };
-  return texts.map((text) => familiarPart(ordinaryPart(share.exec(text)?.[0] ?? ""), all).length);
+  return texts.map((text) => familiarPart(simplePart(ordinaryPart(share.exec(text)?.[0] ?? "")), all).length);
 }
 
 /**

@@ -202,6 +202,22 @@ test("a text is folded after 20 unusual characters", () => {
   }
 });
 
+test("a text is folded before it needs many boxes in the layout", () => {
+  for (const [text, visible] of [
+    ["אa".repeat(500), 50],
+    [`${"1 ".repeat(400)}א`, 50], // that letter makes the spaces run from right to left
+    ["ب٣".repeat(500), 50],
+    ["ب٫".repeat(500), 99],
+    ["a\t".repeat(500), 50],
+    ["a\u200c".repeat(500), 50],
+    ["HTTP://a ".repeat(100), 99],
+    ["1 ".repeat(400), 800],
+    ["שלום, מה נשמע? ".repeat(60), 900],
+  ]) {
+    assert.deepEqual(visibleOf([text]), [visible], text.slice(0, 20));
+  }
+});
+
 test("a tamed text has codes beyond the length of a usual line", () => {
   assert.ok(tamed("aא".repeat(8251)) === `${"aא".repeat(8250)}a\\u05d0`);
 });
