@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,6 +116,23 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	name := "--" + unknown.GetSpecifiedName()
 	return usagef("there is no flag %s%s", name, didYouMean(name, flagNames(cmd.Flags(), func(flag string) string { return "--" + flag })))
+}
+
+// swallowedFlag returns an error if a flag has taken the next one for its value. After an empty variable
+// of a shell, a server could otherwise start without TLS.
+func swallowedFlag(flags *pflag.FlagSet, args []string) error {
+	for i := 0; i+1 < len(args) && args[i] != "--"; i++ {
+		name, isLong := strings.CutPrefix(args[i], "--")
+		if f := flags.Lookup(name); !isLong || f == nil || f.NoOptDefVal != "" {
+			continue
+		}
+		i++
+		next, _, _ := strings.Cut(args[i], "=")
+		if other, isLong := strings.CutPrefix(next, "--"); isLong && flags.Lookup(other) != nil {
+			return fmt.Errorf("--%s has no value, because %s follows it; if that is its value, join both with =", name, next)
+		}
+	}
+	return nil
 }
 
 // flagNames returns the names of all flags, in the form that spell returns.

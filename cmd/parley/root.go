@@ -106,6 +106,12 @@ program has clients, tools, and a checker for other people's programs.`,
 		Version:       buildVersion(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+			if err := swallowedFlag(cmd.Flags(), w.args); err != nil {
+				return cmd.FlagErrorFunc()(cmd, err)
+			}
+			return nil
+		},
 	})
 	for _, group := range []struct {
 		title    string
