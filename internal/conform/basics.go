@@ -208,15 +208,23 @@ func (t *T) OverlookUnended(line string) {
 // Lingering is how long a server keeps reading after it has half-closed (P-15).
 const Lingering = time.Second
 
-// EndsInOrder checks whether the server ends a connection according to P-15. Call it
-// after the server's last line. asked is a time before the request that made the server
-// end the connection. EndsInOrder returns what is wrong, or "".
-func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
+// EndsAtOnce is the first half of [Peer.EndsInOrder]: EOF must follow the last line.
+func (p *Peer) EndsAtOnce() (wrong string) {
 	line, err := p.next(Lingering / 2)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return "EOF did not follow the last line"
 	}
 	p.judgeEnd(line, err)
+	return ""
+}
+
+// EndsInOrder checks whether the server ends a connection according to P-15. Call it
+// after the server's last line. asked is a time before the request that made the server
+// end the connection. EndsInOrder returns what is wrong, or "".
+func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
+	if wrong = p.EndsAtOnce(); wrong != "" {
+		return wrong
+	}
 	p.t.Note("EOF has arrived, and %s keeps sending. The server must read for a second, then close the socket.", p.Who)
 	const pause = Lingering / 10
 	for sent := 0; ; sent++ {

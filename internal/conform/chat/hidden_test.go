@@ -1,12 +1,15 @@
 package chat_test
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -185,6 +188,36 @@ func TestUndecidedSecondIsARemark(t *testing.T) {
 	t.Parallel()
 	opts := through(parley(t, block), func(c net.Conn) net.Conn { return tardyConn{c} })
 	if r := runAlone(t, "spam-second", opts); !strings.Contains(r.Message, "too late to tell") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
+// lateEOFConn delays the EOF of a connection that begins with opening.
+type lateEOFConn struct {
+	net.Conn
+	opening string
+	late    atomic.Bool
+}
+
+func (c *lateEOFConn) Write(p []byte) (int, error) {
+	if strings.HasPrefix(string(p), c.opening) {
+		c.late.Store(true)
+	}
+	return c.Conn.Write(p)
+}
+
+func (c *lateEOFConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if errors.Is(err, io.EOF) && c.late.Load() {
+		<-time.After(2 * time.Second)
+	}
+	return n, err
+}
+
+func TestLateEndOfWebRTC(t *testing.T) {
+	t.Parallel()
+	opts := through(parley(t, block), func(c net.Conn) net.Conn { return &lateEOFConn{Conn: c, opening: "\x00\x03"} })
+	if r := runAlone(t, "ends-in-order", opts); !strings.Contains(r.Message, "EOF did not follow") {
 		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }

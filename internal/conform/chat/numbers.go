@@ -194,12 +194,15 @@ func silentOwnsItsName(t *conform.ServerT) {
 
 func endsInOrder(t *conform.ServerT) {
 	const request = "GET / HTTP/1.1\r"
+	endsAtOnce := func(p *conform.Peer, _ time.Time) string { return p.EndsAtOnce() }
 	for _, c := range []struct {
 		who, line string
 		judge     func(p *conform.Peer, asked time.Time) string
 	}{
 		{"browser", request, (*conform.Peer).EndsInOrder},
 		{"secure", "\x16\x03\x01", (*conform.Peer).EndsInOrder},
+		{"relayed", "\x00\x03\x00\x20", endsAtOnce},
+		{"caller", "\x01\x64\x00\x01", endsAtOnce},
 		{"silent", request, (*conform.Peer).LingersInSilence},
 		{"quiet", request, func(p *conform.Peer, _ time.Time) string { return p.DiscardsInput() }},
 	} {
