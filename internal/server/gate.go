@@ -148,7 +148,8 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 
 // overstay counts a closed connection that still uses the kernel's memory. That may last long, so
 // half of maxClosing is reserved for others. Beyond that it takes a place, even if the server is full.
-// It returns nil if ip has twice its limit already. Each connection may count twice while it closes.
+// It returns nil if ip has twice its limit already, or more than its share. Each connection may count
+// twice while it closes.
 func (g *gate) overstay(ip netip.Addr) *place {
 	p := &place{gate: g, ip: ip}
 	if p.partBelow(maxClosing / 2) {
@@ -156,7 +157,8 @@ func (g *gate) overstay(ip netip.Addr) *place {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if most := g.rules.MaxConnsPerIP; most > 0 && g.byIP[access.Source(ip)] >= 2*most && !g.rules.exempt.Contains(ip) {
+	has, most := g.byIP[access.Source(ip)], g.rules.MaxConnsPerIP
+	if (most > 0 && has >= 2*most || g.share > 0 && has > g.share) && !g.rules.exempt.Contains(ip) {
 		return nil
 	}
 	p.take()

@@ -102,6 +102,20 @@ func TestTailsKeepTheLimitOfAnAddress(t *testing.T) {
 	}
 }
 
+// The same holds for its share of the page. A refused WebSocket returns its place, and may leave a tail.
+//
+// Rules: P-72
+func TestTailsKeepTheShareOfAnAddress(t *testing.T) {
+	g, ip := newGate(10, Admission{}), netip.MustParseAddr("192.0.2.1")
+	g.share = 7
+	for range 2 * maxClosing {
+		g.overstay(ip)
+	}
+	if !g.enter(netip.MustParseAddr("192.0.2.2"), true).taken {
+		t.Errorf("one address has %d places", g.open)
+	}
+}
+
 // An operator who asks for more connections than the memory allows learns both bounds.
 //
 // Rules: P-74
