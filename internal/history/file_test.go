@@ -379,6 +379,24 @@ func TestFilesArePrivate(t *testing.T) {
 	}
 }
 
+// After a crash, the -wal file keeps its mode, even if the operator has made the history private.
+func TestWarnsOfAReadableLog(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux has the warning")
+	}
+	running, file := newFile(t), newFile(t)
+	open(t, history.Options{File: running}).say("one").Stored()
+	for part, mode := range map[string]fs.FileMode{"": 0o600, "-wal": 0o644} {
+		must(t, exec.Command("cp", running+part, file+part).Run()) // our own close would drop SQLite's locks
+		must(t, os.Chmod(file+part, mode))
+	}
+	var log bytes.Buffer
+	open(t, history.Options{File: file, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	if !strings.Contains(log.String(), "chmod 600") {
+		t.Errorf("no warning: %s", &log)
+	}
+}
+
 // An empty file is new too. Its mode stays only if somebody has chosen it.
 func TestEmptyFileBecomesPrivate(t *testing.T) {
 	if runtime.GOOS == "windows" {

@@ -39,15 +39,17 @@ type watched struct {
 func (l *Log) watch() error {
 	// The names that SQLite opens must not become links: it would look for its log next to their targets.
 	l.watched = []watched{{l.opts.File, l.lock.held, os.Stat}, {l.lock.name, l.lock.held, os.Lstat}}
+	mode := l.lock.held.Mode().Perm()
 	for _, beside := range []string{l.lock.name + "-wal", l.lock.name + "-shm"} {
 		info, err := os.Stat(beside)
 		if err != nil {
 			return err
 		}
 		l.watched = append(l.watched, watched{beside, info, os.Lstat})
+		mode |= info.Mode().Perm() // after a crash, it may differ
 	}
-	if mode := l.lock.held.Mode().Perm(); !lockByName && mode&0o007 != 0 {
-		l.log.Warn("other users of this machine may use the history file: consider chmod 600 for it and its -wal file", "file", l.opts.File, "mode", mode.String())
+	if !lockByName && mode&0o007 != 0 {
+		l.log.Warn("other users of this machine may use the history file: consider chmod 600 for it and its -wal and -shm files", "file", l.opts.File, "mode", mode.String())
 	}
 	mark, err := newMark(l.lock.file)
 	if err != nil {
