@@ -207,6 +207,9 @@ test("a text is folded before it needs many boxes in the layout", () => {
     ["אa".repeat(500), 50],
     [`${"1 ".repeat(400)}א`, 50], // that letter makes the spaces run from right to left
     ["ب٣".repeat(500), 50],
+    ["1٣".repeat(500), 50],
+    ["a\u08e2".repeat(500), 50],
+    ["a\u{1ec71}".repeat(500), 75],
     ["ب٫".repeat(500), 99],
     ["a\t".repeat(500), 50],
     ["a\u200c".repeat(500), 50],
