@@ -118,18 +118,30 @@ func flagError(cmd *cobra.Command, err error) error {
 	return usagef("there is no flag %s%s", name, didYouMean(name, flagNames(cmd.Flags(), func(flag string) string { return "--" + flag })))
 }
 
-// swallowedFlag returns an error if a flag has taken the next one for its value. After an empty variable
-// of a shell, a server could otherwise start without TLS.
-func swallowedFlag(flags *pflag.FlagSet, args []string) error {
-	for i := 0; i+1 < len(args) && args[i] != "--"; i++ {
-		name, isLong := strings.CutPrefix(args[i], "--")
-		if f := flags.Lookup(name); !isLong || f == nil || f.NoOptDefVal != "" {
+// missingValue returns an error if a flag's value is empty, or is the next flag. After an empty variable
+// of a shell, a server could otherwise start without TLS or tokens.
+func missingValue(flags *pflag.FlagSet, args []string) error {
+	find := func(arg string) *pflag.Flag {
+		name, _, _ := strings.Cut(arg, "=")
+		if name, isLong := strings.CutPrefix(name, "--"); isLong {
+			return flags.Lookup(name)
+		}
+		return nil
+	}
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		f := find(args[i])
+		if f == nil || f.NoOptDefVal != "" {
 			continue
 		}
-		i++
-		next, _, _ := strings.Cut(args[i], "=")
-		if other, isLong := strings.CutPrefix(next, "--"); isLong && flags.Lookup(other) != nil {
-			return fmt.Errorf("--%s has no value, because %s follows it; if that is its value, join both with =", name, next)
+		_, value, joined := strings.Cut(args[i], "=")
+		if !joined && i+1 < len(args) {
+			i++
+			if value = args[i]; find(value) != nil {
+				return fmt.Errorf("--%s has no value, because %s follows it; if that is its value, join both with =", f.Name, value)
+			}
+		}
+		if value == "" {
+			return fmt.Errorf("--%s has an empty value; give it one, or leave it out", f.Name)
 		}
 	}
 	return nil

@@ -74,7 +74,8 @@ func configurationPage() string {
 3. the TOML file that ` + "`--config`" + ` or ` + "`PARLEY_CONFIG`" + ` names: ` + "`spam-rate = 20`" + `
 4. the default
 
-An unknown setting is an error in all of them. Durations are written like ` + "`500ms`, `10s` or `1h`" + `,
+An unknown setting is an error in all of them, and so is a flag with an empty value.
+Durations are written like ` + "`500ms`, `10s` or `1h`" + `,
 and sizes like ` + "`65536`, `64KiB` or `1MiB`" + `. In the file, write units in quotes: ` + "`max-line = \"64KiB\"`" + `.
 
 The environment variable ` + "`GOMEMLIMIT`" + ` limits the memory of the Go runtime. If it is set, it is also

@@ -107,7 +107,7 @@ program has clients, tools, and a checker for other people's programs.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
-			if err := swallowedFlag(cmd.Flags(), w.args); err != nil {
+			if err := missingValue(cmd.Flags(), w.args); err != nil {
 				return cmd.FlagErrorFunc()(cmd, err)
 			}
 			return nil

@@ -31,9 +31,6 @@ there is no answer. Write -- before a TEXT in which a word may begin with a dash
   uptime | parley send localhost`,
 		Args: takes(math.MaxInt, "HOST"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if to == "" && cmd.Flags().Changed("private") {
-				return usagef("--private: the name is empty")
-			}
 			text := w.in
 			if len(args) > 1 {
 				words := strings.Join(args[1:], " ")
