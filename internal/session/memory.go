@@ -7,22 +7,29 @@ package session
 //
 // Public messages in outboxes are shared and do not count here. Each outbox holds only
 // the newest messages, up to its limit, so all outboxes together hold at most three
-// times that limit; see [SharedBlocks]. The exception is an outbox that gets no newer
-// messages; see [outbox.hearNoMore].
+// times that limit; see [SharedBlocks]. Messages behind a place have no such limit, so
+// they count, but only once. They also count in an outbox that gets no newer messages; see
+// [outbox.hearNoMore].
 type Memory struct {
 	// Fixed after construction.
 	limit int
 	full  func()
 
 	held   int
-	asked  bool          // full was called, and Relieve will follow
-	shared map[*byte]int // the number of outboxes that hold a long answer, by its first byte
+	asked  bool              // full was called, and Relieve will follow
+	shared map[*byte]sharing // by [arrayOf]
 }
+
+// sharing is an array that counts once, however many entries of outboxes hold it.
+type sharing struct{ size, entries int }
+
+// arrayOf identifies the array of a slice by its last byte.
+func arrayOf(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
 
 // NewMemory returns a Memory with a limit in bytes. Above the limit it calls full once,
 // which must arrange a call of [Memory.Relieve] soon.
 func NewMemory(limit int, full func()) *Memory {
-	return &Memory{limit: limit, full: full, shared: make(map[*byte]int)}
+	return &Memory{limit: limit, full: full, shared: make(map[*byte]sharing)}
 }
 
 // SharedBlocks returns the maximum number of bytes of public messages that all outboxes
@@ -56,27 +63,31 @@ func (m *Memory) add(n int) {
 	}
 }
 
-// share counts a long answer unless another outbox holds it already.
-func (m *Memory) share(answer []byte) {
+// share counts the size of the array of lines, unless another entry holds it already.
+func (m *Memory) share(lines []byte, size int) {
 	if m == nil {
 		return
 	}
-	m.shared[&answer[0]]++
-	if m.shared[&answer[0]] == 1 {
-		m.add(cap(answer))
+	s := m.shared[arrayOf(lines)]
+	if s.entries++; s.entries == 1 {
+		s.size = size
+		m.add(size)
 	}
+	m.shared[arrayOf(lines)] = s
 }
 
-// unshare releases an answer for one outbox.
-func (m *Memory) unshare(answer []byte) {
+// unshare releases an array for one entry.
+func (m *Memory) unshare(lines []byte) {
 	if m == nil {
 		return
 	}
-	m.shared[&answer[0]]--
-	if m.shared[&answer[0]] == 0 {
-		delete(m.shared, &answer[0])
-		m.add(-cap(answer))
+	s := m.shared[arrayOf(lines)]
+	if s.entries--; s.entries > 0 {
+		m.shared[arrayOf(lines)] = s
+		return
 	}
+	delete(m.shared, arrayOf(lines))
+	m.add(-s.size)
 }
 
 // account reports the memory held for this peer to Memory.

@@ -469,3 +469,42 @@ func TestDiscardedOutputDoesNotCount(t *testing.T) {
 		t.Errorf("%d of %d bytes still count", memory.Held(), before)
 	}
 }
+
+// Public messages behind the places of many members are in memory once. If they counted for each,
+// a locked history would disconnect readers long before the limit.
+//
+// Rules: P-74
+func TestMessagesBehindPlacesCountOnce(t *testing.T) {
+	const members, size = 50, 300_000
+	r := newRoom(t)
+	r.opts.SpamRate = 0
+	memory := r.limitMemory(1 << 30)
+	talker := r.join()
+	var waiting []*peer
+	for range members {
+		p := r.join()
+		r.later(session.Page)
+		p.send("history\n")
+		waiting = append(waiting, p)
+	}
+	for _, length := range []int{100, 15_000} { // long ones have their own arrays
+		for range size / 2 / length {
+			talker.send("msg " + strings.Repeat("x", length) + "\n")
+			talker.heard()
+		}
+	}
+	if held := memory.Held(); held < size || held > 2*size {
+		t.Errorf("%d bytes wait for %d members, and %d are held", size, members, held)
+	}
+	for i, p := range waiting {
+		if i%2 == 0 {
+			p.Broken(r.now)
+			continue
+		}
+		p.Replied(r.now, session.Reply{Lines: []byte("history 0\n")})
+		p.heard()
+	}
+	if held := memory.Held(); held > members*1000 {
+		t.Errorf("nothing waits, and %d bytes are held", held)
+	}
+}

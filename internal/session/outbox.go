@@ -86,34 +86,35 @@ func (o *outbox) push(e entry, l *Limits) {
 		o.waiting += e.place.size()
 	}
 	if e.kind == shared {
-		l.Memory.share(e.bytes)
+		l.Memory.share(e.bytes, cap(e.bytes))
 	}
 }
 
 // deliver appends messages that hold own bytes of memory for this peer alone: 0 if they are public.
 // It is the inner loop of the fan-out, and makes an entry only if it must (see BenchmarkRound).
-func (o *outbox) deliver(lines []byte, own int) {
+func (o *outbox) deliver(lines []byte, own int, m *Memory) {
 	if o.dropped {
 		return
 	}
 	kind, public := foreign, own == 0
 	if o.places > 0 {
-		kind, own = behind, len(lines)
+		kind = behind
 		o.behind += len(lines)
 	} else {
 		o.foreign += len(lines)
 	}
 	if o.queue.len() == 0 || !o.queue.newest().lengthen(lines, kind) {
 		o.heard = o.heard || public
-		o.add(entry{bytes: lines, own: int32(own), kind: kind, public: public})
+		if o.add(entry{bytes: lines, own: int32(own), kind: kind, public: public}); o.queue.newest().isShared() {
+			m.share(lines, hub.Holds(lines))
+		}
 		return
 	}
 	o.waiting += len(lines)
-	if kind == behind {
-		o.queue.newest().own += int32(own)
-		o.held += own
-	}
 }
+
+// isShared reports whether the entry's array counts through [Memory.share].
+func (e *entry) isShared() bool { return e.kind == shared || e.kind == behind && e.public }
 
 func (o *outbox) add(e entry) {
 	before := o.queue.size()
@@ -142,14 +143,17 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	}
 	o.heard = false
 	copies := !m.overrun() && (!leaves || o.waiting <= backlog) // thousands can come here in one round
-	counted := make(map[*byte]bool)                             // arrays, by their last byte
+	counted := make(map[*byte]bool)                             // by arrayOf
 	for i := range slices.Backward(o.queue.all()) {             // the newest entry of an array releases it
 		e := &o.queue.all()[i]
 		if !e.public {
 			continue
 		}
+		if e.isShared() {
+			m.unshare(e.bytes)
+		}
 		size := 0
-		switch array := &e.bytes[:cap(e.bytes)][cap(e.bytes)-1]; {
+		switch array := arrayOf(e.bytes); {
 		case copies:
 			e.bytes, size = bytes.Clone(e.bytes), len(e.bytes)
 		case !counted[array]:
@@ -163,8 +167,9 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 // part returns this outbox's share of the memory that it shares with others.
 func (o *outbox) part(m *Memory) (size int) {
 	for _, e := range o.queue.all() {
-		if e.kind == shared {
-			size += cap(e.bytes) / m.shared[&e.bytes[0]]
+		if e.isShared() {
+			s := m.shared[arrayOf(e.bytes)]
+			size += s.size / s.entries
 		}
 	}
 	return size
@@ -249,12 +254,10 @@ func (o *outbox) took(n int, l *Limits) {
 
 // release returns the memory of an entry.
 func (e *entry) release(l *Limits) {
-	switch e.kind {
-	case lent:
+	if e.kind == lent {
 		l.giveBack(e.bytes)
-	case shared:
+	} else if e.isShared() {
 		l.Memory.unshare(e.bytes)
-	case answer, foreign, behind:
 	}
 }
 
@@ -287,7 +290,7 @@ func (o *outbox) ready() bool {
 // drop discards the queue and everything that is added later.
 func (o *outbox) drop(l *Limits) {
 	for i := range o.queue.all() {
-		if e := &o.queue.all()[i]; e.kind == shared {
+		if e := &o.queue.all()[i]; e.isShared() {
 			e.release(l)
 		}
 	}

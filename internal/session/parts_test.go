@@ -140,8 +140,8 @@ func TestTrimInbox(t *testing.T) {
 // Rules: P-74
 func TestNothingOldIsHeld(t *testing.T) {
 	m, list := NewMemory(100, func() {}), []byte("users")
-	m.share(list)
-	m.share(list)
+	m.share(list, cap(list))
+	m.share(list, cap(list))
 	m.unshare(list)
 	m.unshare(list)
 	if m.held != 0 || len(m.shared) != 0 {
@@ -243,7 +243,7 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 		message := new(hub.Spool).Store([]byte("msg bob a\n"))
 		o.push(before, nil)
 		held := o.held
-		o.deliver(message, 0)
+		o.deliver(message, 0, nil)
 		o.hearNoMore(false, nil)
 		if e := o.queue.newest(); &e.bytes[0] == &message[0] || int(e.own) != len(message) || o.held < held+len(message) {
 			t.Errorf("behind %s, the message holds %d bytes, of which %d count", name, cap(e.bytes), e.own)
@@ -261,7 +261,7 @@ func TestLeaverCountsItsArrays(t *testing.T) {
 	const line, each = "msg bob a\n", 5
 	o.push(entry{bytes: make([]byte, backlog)}, nil)
 	for i := range 2 * each {
-		o.deliver(spools[i%2].Store([]byte(line)), 0)
+		o.deliver(spools[i%2].Store([]byte(line)), 0, nil)
 	}
 	o.hearNoMore(true, nil)
 	for arrays, sent := range []int{0, backlog + (2*each-1)*len(line), len(line)} {
@@ -276,14 +276,14 @@ func TestLeaverCountsItsArrays(t *testing.T) {
 func TestRepeatedSyncIsLinear(t *testing.T) {
 	var o outbox
 	line := []byte("line\n")
-	o.deliver(line, 0)
+	o.deliver(line, 0, nil)
 	repeat := func() {
-		o.deliver(line, 1) // a private message to itself
+		o.deliver(line, 1, nil) // a private message to itself
 		o.hearNoMore(false, nil)
 	}
 	short := Fastest(repeat)
 	for range 100_000 {
-		o.deliver(line, 1)
+		o.deliver(line, 1, nil)
 	}
 	if long := Fastest(repeat); long > 20*short {
 		t.Errorf("it takes %v with a long outbox, and %v with a short one", long, short)
@@ -309,7 +309,7 @@ func TestNoCopiesFarAboveTheLimit(t *testing.T) {
 	var o outbox
 	m, message := NewMemory(100, func() {}), new(hub.Spool).Store([]byte("msg bob a\n"))
 	m.add(300)
-	o.deliver(message, 0)
+	o.deliver(message, 0, nil)
 	o.hearNoMore(false, m)
 	if e := o.queue.newest(); &e.bytes[0] != &message[0] || int(e.own) < cap(message) {
 		t.Errorf("the message is copied, or only %d bytes of its array count", e.own)

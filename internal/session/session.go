@@ -123,7 +123,7 @@ func (s *Session) queue(now time.Time, b *hub.Block) {
 	if b.Private() {
 		own = cap(wire)
 	}
-	s.out.deliver(wire, own)
+	s.out.deliver(wire, own, s.limits.Memory)
 	if s.lags() {
 		s.opts.Congestion.suspect()
 	}
