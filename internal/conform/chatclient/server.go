@@ -258,8 +258,8 @@ func asks(t *conform.ClientT, p *conform.Peer, judge, command, action string, ar
 }
 
 // asksSomehow makes the program send any command, once or twice. A query behind it stays, so that it
-// gets its answer after that of the command.
-func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
+// gets its answer after that of the command. It returns the command.
+func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) string {
 	want := aCommand
 	if isQuery(action) {
 		want = anything
@@ -269,6 +269,15 @@ func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...str
 	t.Let(conform.Silence)
 	if next, _ := p.Peek(); !isQuery(next) || strings.TrimSpace(next) == strings.TrimSpace(command) {
 		p.Line(0)
+	}
+	return command
+}
+
+// asksItself is asksSomehow, but the number of a choice is no command. A program like nc only passes it on.
+func asksItself(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
+	command := strings.TrimSpace(asksSomehow(t, p, action, args...))
+	if command == t.Key(action, args...) && strings.Trim(command, "0123456789") == "" {
+		t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(command))
 	}
 }
 

@@ -2,6 +2,7 @@ package chatclient_test
 
 import (
 	"os/exec"
+	"slices"
 	"testing"
 
 	"parley/internal/conform"
@@ -82,4 +83,24 @@ input("> ")
 		t.Shows(0, `b'old\n'`)
 	}}
 	passesOnce(t, behind, check)
+}
+
+// A program like nc sends no command at all, so that is no mistake in one. It earned 44 of 78 points.
+func TestRelayIsNoClient(t *testing.T) {
+	t.Parallel()
+	const relay = `
+import socket, sys, threading
+server = socket.create_connection(tuple(sys.argv[1:]))
+threading.Thread(target=lambda: [print(line, end="") for line in server.makefile()], daemon=True).start()
+print("> ", end="")
+for line in sys.stdin:
+    server.sendall(line.encode())
+    print("> ", end="")
+`
+	only := []string{"client-login", "client-login-refused"}
+	for _, r := range run(t, conform.Options{Programs: started(t, "python3", "-c", relay, "{host}", "{port}"), Only: only}).Results {
+		if slices.Contains(only, r.Check.ID) && r.Status == conform.Passed {
+			t.Error(describe(r))
+		}
+	}
 }
