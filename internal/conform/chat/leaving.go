@@ -248,7 +248,7 @@ func browserRefused(t *conform.ServerT) {
 	}
 	secure := t.Dial("edge")
 	t.Note("The first message of TLS may contain commands too.")
-	secure.SendTogether("\x16\x03\x03\x02\x00\x01", "msg "+t.Text("forged"))
+	secure.SendTogether("\x16\x03\x01\x02\x00\x01", "msg "+t.Text("forged"))
 	secure.ExpectLine(notSupported)
 	secure.Ended()
 	secure = t.Dial("safari")
