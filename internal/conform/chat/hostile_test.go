@@ -60,6 +60,24 @@ func TestLineAfterARefusalIsChecked(t *testing.T) {
 	}
 }
 
+// oneVersionConn makes a correct server seem to know only one version of TLS records.
+type oneVersionConn struct{ net.Conn }
+
+func (c oneVersionConn) Write(p []byte) (int, error) {
+	if len(p) > 2 && bytes.HasPrefix(p, []byte("\x16\x03")) && p[2] != 1 {
+		p = slices.Concat([]byte("x"), p[1:])
+	}
+	return c.Conn.Write(p)
+}
+
+func TestAnyVersionOfTLSIsRefused(t *testing.T) {
+	t.Parallel()
+	r := runAlone(t, "browser-refused", through(parley(t, block), func(c net.Conn) net.Conn { return oneVersionConn{c} }))
+	if r.Status != conform.Failed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // hauntingConn makes a correct server seem to keep a browser in its list after it has refused it.
 type hauntingConn struct {
 	net.Conn

@@ -246,12 +246,14 @@ func browserRefused(t *conform.ServerT) {
 		browser.Ended()
 		browser.TrySend("msg " + t.Text("forged later") + "\n") // the body may have its own segment
 	}
-	secure := t.Dial("edge")
-	t.Note("The first message of TLS may contain commands too.")
-	secure.SendTogether("\x16\x03\x01\x02\x00\x01", "msg "+t.Text("forged"))
-	secure.ExpectLine(notSupported)
-	secure.Ended()
-	secure = t.Dial("safari")
+	t.Note("The first message of TLS may contain commands too. Its third byte depends on the version.")
+	for i, opening := range []string{"\x16\x03\x01\x02\x00\x01", "\x16\x03\x03\x02\x00\x01"} {
+		secure := t.Dial(fmt.Sprint("edge", i+1))
+		secure.SendTogether(opening, "msg "+t.Text("forged"))
+		secure.ExpectLine(notSupported)
+		secure.Ended()
+	}
+	secure := t.Dial("safari")
 	t.Note("It may also contain no LF at all. Its first two bytes are enough, even in two segments.")
 	secure.SendParts("\x16", "\x03")
 	secure.ExpectLine(notSupported)

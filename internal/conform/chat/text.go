@@ -100,6 +100,7 @@ var text = []*conform.Check{
 			lastSeparator(t, peers[0], peers[1])
 			replacedInPrivate(t, peers, "\u2028\u2029")
 			replacedInInbox(t, "\u2028\u2029")
+			separatorOnOtherPaths(t, peers[1])
 			splitSeparator(t, peers[0], peers[1])
 		},
 	},
@@ -129,6 +130,28 @@ func lastSeparator(t *conform.ServerT, alice, bob *conform.Peer) {
 		}
 		return ""
 	}))
+}
+
+// separatorOnOtherPaths fails the check only if the separator arrives. Other checks judge long lines
+// and sync mode.
+func separatorOnOtherPaths(t *conform.ServerT, bob *conform.Peer) {
+	erin := chatter(t, "erin")
+	erin.Ignore()
+	try := func(path, padding string) {
+		erin.TrySend("msg " + t.Text(path) + padding + " a\u2028b\n")
+		if strings.Contains(lineWith(t, bob, t.Text(path)), "\u2028") {
+			t.Fail(conform.WrongLine, "a `?` instead of U+2028 "+path+" too", "bob got U+2028")
+		}
+		erin.Line(t.Timeout())
+	}
+	if t.Step() >= conform.ExtraStep {
+		erin.TrySend("sync\n")
+		erin.Line(t.Timeout())
+		try("from a sender in sync mode", "")
+		erin.TrySend("async\n")
+		erin.Line(t.Timeout())
+	}
+	try("in a long line", " "+longText(t, 3000))
 }
 
 // splitSeparator fails the check only if the separator arrives. Other checks judge split lines.

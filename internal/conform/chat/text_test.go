@@ -80,6 +80,37 @@ func TestSplitSeparatorIsChecked(t *testing.T) {
 	}
 }
 
+// pickyConn is a leakyConn that leaks only sometimes. It decides by all that it has sent, and by the last write.
+type pickyConn struct {
+	leakyConn
+	leaks func(before, last string) bool
+	sent  string
+}
+
+func (c *pickyConn) Write(p []byte) (int, error) {
+	defer func() { c.sent += string(p) }()
+	if c.leaks(c.sent, string(p)) {
+		return c.leakyConn.Write(p)
+	}
+	return c.Conn.Write(p)
+}
+
+// A server may have a separate path for long lines, or for senders in sync mode.
+func TestSeparatorIsCheckedOnEachPath(t *testing.T) {
+	address := parley(t, block)
+	for name, leaks := range map[string]func(before, last string) bool{
+		"long line": func(_, last string) bool { return len(last) > 2000 },
+		"sync mode": func(before, _ string) bool { return strings.Contains(before, "sync\n") },
+	} {
+		opts := through(address, func(conn net.Conn) net.Conn {
+			return &pickyConn{leakyConn: leakyConn{conn, "msg ", "\u2028"}, leaks: leaks}
+		})
+		if r := runAlone(t, "text-line-separators", opts); r.Status != conform.Failed {
+			t.Errorf("%s: %s %s", name, r.Status, r.Message)
+		}
+	}
+}
+
 // A server that forgets one character of P-9 fails, also if only private messages have it.
 func TestEachHarmfulCharacterIsChecked(t *testing.T) {
 	address := parley(t, block)
