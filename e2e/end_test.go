@@ -81,6 +81,25 @@ func TestSmoothScrollEndsShort(t *testing.T) {
 	}
 }
 
+// A click on a message does not stop a smooth scroll, so the scroll still counts as the way to the end.
+func TestClickDuringASmoothScroll(t *testing.T) {
+	s := serve(t, "--spam-rate", "0")
+	tb, c := s.reader(), s.dial()
+	tb.run(`{
+		const log = document.querySelector("#log"), now = performance.now();
+		performance.now = () => now; // the scroll lasts as long as the test
+		window.oldEnd = log.scrollHeight - log.clientHeight;
+		log.dispatchEvent(new KeyboardEvent("keydown", { key: "PageDown" }));
+		log.lastElementChild.dispatchEvent(new PointerEvent("pointerdown", { pointerType: "mouse", bubbles: true }));
+	}`)
+	c.lines(100, 103)
+	tb.waitText("line 102")
+	tb.run(`document.querySelector("#log").scrollTop = oldEnd`)
+	if tb.do(twoFrames); !get[bool](tb, following) {
+		t.Error("the log does not follow")
+	}
+}
+
 // TestSwipeSkipsNoMessages passes an old end that has many messages behind it. A fast swipe does so
 // whenever the log has drawn another part of a long conversation.
 func TestSwipeSkipsNoMessages(t *testing.T) {

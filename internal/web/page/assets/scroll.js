@@ -62,7 +62,8 @@ export class Scroll {
     box.addEventListener("touchend", () => this.#steered(!this.following), { passive: true }); // a swipe goes on by itself
     box.addEventListener("keydown", ({ key, shiftKey }) => this.#steered(!shiftKey && ["End", "PageDown", "ArrowDown", " "].includes(key)));
     box.addEventListener("pointerdown", ({ target, button, clientY, pointerType, offsetX }) => {
-      this.#steered(false);
+      // A click on the content does not stop a smooth scroll.
+      if (target === box || button !== 0 || pointerType !== "mouse") this.#steered(false);
       this.#pressedAt = clientY;
       this.#moved = false;
       if (target !== box || button !== 0) return;
