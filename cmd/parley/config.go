@@ -39,10 +39,10 @@ func configFile() string {
 }
 
 func defaultInTOML(f *pflag.Flag) string {
-	switch f.Value.Type() {
-	case "stringSlice", "networks":
+	switch kind := f.Value.Type(); {
+	case takesList(f):
 		return "[]"
-	case "int", "bool":
+	case kind == "int", kind == "bool":
 		return f.DefValue
 	}
 	return strconv.Quote(f.DefValue)

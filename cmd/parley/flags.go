@@ -136,15 +136,28 @@ func missingValue(flags *pflag.FlagSet, args []string) error {
 		_, value, joined := strings.Cut(args[i], "=")
 		if !joined && i+1 < len(args) {
 			i++
-			if value = args[i]; find(value) != nil {
-				return fmt.Errorf("--%s has no value, because %s follows it; if that is its value, join both with =", f.Name, value)
+			value = args[i]
+			if next := find(value); next != nil { // its value may be a password
+				return fmt.Errorf("--%s has no value, because --%s follows it; if that is its value, join both with =", f.Name, next.Name)
 			}
 		}
-		if value == "" {
+		if isEmpty(f, value) {
 			return fmt.Errorf("--%s has an empty value; give it one, or leave it out", f.Name)
 		}
 	}
 	return nil
+}
+
+// isEmpty reports whether a value is blank, or a list without items.
+func isEmpty(f *pflag.Flag, value string) bool {
+	if takesList(f) {
+		value = strings.ReplaceAll(value, ",", "")
+	}
+	return strings.TrimSpace(value) == ""
+}
+
+func takesList(f *pflag.Flag) bool {
+	return f.Value.Type() == "networks" || f.Value.Type() == "stringSlice"
 }
 
 // flagNames returns the names of all flags, in the form that spell returns.

@@ -74,7 +74,7 @@ func configurationPage() string {
 3. the TOML file that ` + "`--config`" + ` or ` + "`PARLEY_CONFIG`" + ` names: ` + "`spam-rate = 20`" + `
 4. the default
 
-An unknown setting is an error in all of them, and so is a flag with an empty value.
+An unknown setting is an error in all of them, and so is an empty flag or variable.
 Durations are written like ` + "`500ms`, `10s` or `1h`" + `,
 and sizes like ` + "`65536`, `64KiB` or `1MiB`" + `. In the file, write units in quotes: ` + "`max-line = \"64KiB\"`" + `.
 

@@ -73,6 +73,9 @@ func (s *settings) applyEnv(environ []string) error {
 		if f == nil {
 			return usagef("there is no setting for the environment variable %s%s", name, didYouMean(name, flagNames(s.flags, variable)))
 		}
+		if !f.Changed && isEmpty(f, value) { // it would override the file, and could turn tokens or TLS off
+			return usagef("the environment variable %s is empty; give it a value, or unset it", name)
+		}
 		if err := s.set(f, value, name); err != nil {
 			return err
 		}
@@ -123,7 +126,7 @@ func (s *settings) applyValues(path string, values map[string]any) error {
 // joined turns a list into the form that its flag has on the command line, if that takes lists.
 func joined(f *pflag.Flag, value any) any {
 	list, ok := value.([]any)
-	if kind := f.Value.Type(); !ok || kind != "networks" && kind != "stringSlice" {
+	if !ok || !takesList(f) {
 		return value
 	}
 	texts := make([]string, len(list))
