@@ -120,7 +120,9 @@ function familiarPart(text, all) {
 const rtl = String.raw`\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}`;
 /** Each of these can begin a new box in the layout. With a screen reader, a log full of boxes takes 20 s. */
 const boxing = String.raw`${rtl}\t\u200c\p{Bidi_C}`;
-const box = String.raw`\d+|[\u0660-\u0669]+|[\u06f0-\u06f9]+|[${rtl}][[[${rtl}]&&[\p{L}\p{M}]] -\/:-@]*|\p{L}[^${boxing}]*|[^\p{L}\p{N}${boxing}]+|.`;
+/** In such a text, a pair of brackets takes its direction from what it encloses. And a modifier letter may have none. */
+const edge = String.raw`${boxing}\p{Ps}\p{Pe}`;
+const box = String.raw`\d+|[\u0660-\u0669]+|[\u06f0-\u06f9]+|[${rtl}][[[${rtl}]&&[\p{L}\p{M}]] -'*-\/:-@]*|[\p{L}--\p{Lm}][^${edge}]*|[^\p{L}\p{N}${edge}]+|.`;
 const fewBoxes = new RegExp(`^(?:[^${boxing}]*$|(?:${box}){0,50})`, "sv");
 
 /** Returns the beginning of a text that has few boxes. Links are boxes too. @param {string} text */

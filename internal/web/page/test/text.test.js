@@ -211,6 +211,9 @@ test("a text is folded before it needs many boxes in the layout", () => {
     ["a\u08e2".repeat(500), 50],
     ["a\u{1ec71}".repeat(500), 75],
     ["ب٫".repeat(500), 99],
+    [`א${"1\u02b9".repeat(400)}`, 50], // a letter without a direction
+    [`א${"a(".repeat(60)}א${")a".repeat(60)}`, 50], // a pair of brackets takes its direction from what it encloses
+    [`a${"א(".repeat(60)}a${")א".repeat(60)}`, 50],
     ["a\t".repeat(500), 50],
     ["a\u200c".repeat(500), 50],
     ["HTTP://a ".repeat(100), 99],
