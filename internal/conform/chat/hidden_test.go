@@ -214,10 +214,12 @@ func (c *lateEOFConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func TestLateEndOfWebRTC(t *testing.T) {
+func TestLateEndOfARefusal(t *testing.T) {
 	t.Parallel()
-	opts := through(parley(t, block), func(c net.Conn) net.Conn { return &lateEOFConn{Conn: c, opening: "\x00\x03"} })
-	if r := runAlone(t, "ends-in-order", opts); !strings.Contains(r.Message, "EOF did not follow") {
-		t.Errorf("%s: %s", r.Status, r.Message)
+	for check, opening := range map[string]string{"ends-in-order": "\x00\x03", "browser-with-a-long-path": "POST /a"} {
+		opts := through(parley(t, block), func(c net.Conn) net.Conn { return &lateEOFConn{Conn: c, opening: opening} })
+		if r := runAlone(t, check, opts); !strings.Contains(r.Message, "EOF did not follow") {
+			t.Errorf("%s %s: %s", check, r.Status, r.Message)
+		}
 	}
 }

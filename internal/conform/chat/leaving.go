@@ -284,11 +284,17 @@ func browserRefused(t *conform.ServerT) {
 }
 
 func browserWithALongPath(t *conform.ServerT) {
-	bob, browser := t.Connect("bob"), t.Dial("firefox")
+	bob := t.Connect("bob")
 	t.Note("A web page chooses the length of the path.")
-	browser.SendTogether("POST /"+strings.Repeat("a", limit)+" HTTP/1.1\r", "msg "+t.Text("forged"))
-	browser.ExpectLine("cmderr line too long")
-	browser.Ended()
+	late := t.InTime(func(attempt int) string {
+		browser := t.Dial(fmt.Sprint("firefox", attempt))
+		browser.SendTogether("POST /"+strings.Repeat("a", limit)+" HTTP/1.1\r", "msg "+t.Text("forged"))
+		browser.ExpectLine("cmderr line too long")
+		return browser.EndsAtOnce()
+	})
+	if late != "" {
+		t.Fail(conform.Closed, "the last line, and EOF immediately after it", "%s", late)
+	}
 	bob.Quiet()
 }
 
