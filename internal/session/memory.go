@@ -16,8 +16,8 @@ type Memory struct {
 	full  func()
 
 	held   int
-	asked  bool              // full was called, and Relieve will follow
-	shared map[*byte]sharing // by [arrayOf]
+	asked  bool               // full was called, and Relieve will follow
+	shared map[*byte]*sharing // by [arrayOf]
 }
 
 // sharing is an array that counts once, however many entries of outboxes hold it.
@@ -29,7 +29,7 @@ func arrayOf(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
 // NewMemory returns a Memory with a limit in bytes. Above the limit it calls full once,
 // which must arrange a call of [Memory.Relieve] soon.
 func NewMemory(limit int, full func()) *Memory {
-	return &Memory{limit: limit, full: full, shared: make(map[*byte]sharing)}
+	return &Memory{limit: limit, full: full, shared: make(map[*byte]*sharing)}
 }
 
 // SharedBlocks returns the maximum number of bytes of public messages that all outboxes
@@ -69,11 +69,12 @@ func (m *Memory) share(lines []byte, size int) {
 		return
 	}
 	s := m.shared[arrayOf(lines)]
-	if s.entries++; s.entries == 1 {
-		s.size = size
+	if s == nil {
+		s = &sharing{size: size}
+		m.shared[arrayOf(lines)] = s
 		m.add(size)
 	}
-	m.shared[arrayOf(lines)] = s
+	s.entries++
 }
 
 // unshare releases an array for one entry.
@@ -82,12 +83,10 @@ func (m *Memory) unshare(lines []byte) {
 		return
 	}
 	s := m.shared[arrayOf(lines)]
-	if s.entries--; s.entries > 0 {
-		m.shared[arrayOf(lines)] = s
-		return
+	if s.entries--; s.entries == 0 {
+		delete(m.shared, arrayOf(lines))
+		m.add(-s.size)
 	}
-	delete(m.shared, arrayOf(lines))
-	m.add(-s.size)
 }
 
 // account reports the memory held for this peer to Memory.

@@ -146,7 +146,7 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	counted := make(map[*byte]bool)                             // by arrayOf
 	for i := range slices.Backward(o.queue.all()) {             // the newest entry of an array releases it
 		e := &o.queue.all()[i]
-		if !e.public {
+		if !e.public || e.isShared() && !copies { // its array counts already, once for all outboxes
 			continue
 		}
 		if e.isShared() {
@@ -159,7 +159,7 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 		case !counted[array]:
 			counted[array], size = true, hub.Holds(e.bytes)
 		}
-		o.held += size - int(e.own)
+		o.held += size
 		e.own, e.public = int32(size), false
 	}
 }

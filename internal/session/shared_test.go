@@ -144,3 +144,32 @@ func TestMessagesBehindPlacesCountOnce(t *testing.T) {
 		t.Errorf("nothing waits, and %d bytes are held", held)
 	}
 }
+
+// If each member that leaves counted those messages again, a crowd that gives up would pass the
+// limit many times over, and the inboxes of others would pay for that.
+//
+// Rules: P-74
+func TestMessagesBehindPlacesCountOnceAfterTheEnd(t *testing.T) {
+	const members, size = 50, 300_000
+	r := newRoom(t)
+	r.opts.SpamRate = 0
+	memory := r.limitMemory(1 << 30)
+	talker := r.join()
+	var waiting []*peer
+	for range members {
+		p := r.join()
+		r.later(session.Page)
+		p.send("history\n")
+		waiting = append(waiting, p)
+	}
+	for range size / 15_000 {
+		talker.send("msg " + strings.Repeat("x", 15_000) + "\n")
+		talker.heard()
+	}
+	for _, p := range waiting {
+		p.Expel(r.now, session.Kicked, "")
+	}
+	if held := memory.Held(); held > 2*size {
+		t.Errorf("%d bytes wait for %d members who leave, and %d are held", size, members, held)
+	}
+}
