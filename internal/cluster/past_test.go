@@ -46,14 +46,14 @@ func TestCancelledReadWaitsForNothing(t *testing.T) {
 	}
 }
 
-// A query for one old message does not read many.
-func TestShortPageReadsLittle(t *testing.T) {
-	const size = 16_000
+// A query reads little more than its answer, because answers to senders wait behind that.
+func TestPageReadsLittle(t *testing.T) {
+	const size, more = 16_000, 20
 	nats := startNATS(t, t.TempDir(), 0)
 	one := open(t, nats, cluster.Options{Remember: 1})
 	a := join(t, one)
 	var ids []int64
-	for range 60 {
+	for range 300 {
 		a.says(strings.Repeat("x", size))
 		ids = append(ids, one.History().Newest())
 	}
@@ -64,11 +64,13 @@ func TestShortPageReadsLittle(t *testing.T) {
 		}
 		return stats.OutBytes
 	}
-	for _, page := range []proto.Page{{Range: proto.Before, ID: ids[30], N: 1}, {Range: proto.Since, ID: ids[30], N: 1}} {
-		before := sent()
-		got := history(t, one, page)
-		if read := sent() - before; read > 15*size || !strings.HasPrefix(got, "history 1\n") {
-			t.Errorf("%+v: %d bytes for %.20q", page, read, got)
+	for n, lines := range map[int]int64{1: 1, 1000: proto.MaxBlock / size} {
+		for _, page := range []proto.Page{{Range: proto.Before, ID: ids[200], N: n}, {Range: proto.Since, ID: ids[200], N: n}} {
+			before := sent()
+			got := history(t, one, page)
+			if read := sent() - before; read > (lines+min(14*lines, more))*size || !strings.HasPrefix(got, fmt.Sprintln("history", lines)) {
+				t.Errorf("%+v: %d bytes for %.20q", page, read, got)
+			}
 		}
 	}
 }
