@@ -86,7 +86,7 @@ type browser struct {
 
 // endings maps the reason of a session's end to its close frame (P-91).
 var endings = map[session.Reason]web.Ending{
-	session.Stopping: web.Stopping, session.ServerFull: web.Full, session.Lost: web.Lost,
+	session.Stopping: web.Stopping, session.ServerFull: web.Full, session.Lost: web.Lost, session.NameLost: web.Displaced,
 	session.SlowReader: web.NotServed, session.Idle: web.NotServed, session.OverMemory: web.NotServed,
 	session.Kicked: web.Unwelcome, session.Banned: web.Unwelcome, session.NoToken: web.Unwelcome,
 }

@@ -3,10 +3,12 @@ package server
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
 	"parley/internal/session"
+	"parley/internal/web"
 )
 
 // If connections met the gate only in their goroutines, a burst could take all descriptors first.
@@ -61,4 +63,16 @@ func TestRefusalEnds(t *testing.T) {
 			t.Errorf("after %v, its state is %v", due.Sub(began), p.State())
 		}
 	})
+}
+
+// The code 1000 would tell a browser that it has left by itself.
+//
+// Rules: P-91
+func TestEachEndHasItsCloseCode(t *testing.T) {
+	inOrder := []session.Reason{session.Left, session.HTTP, session.TLSHello, session.TURNRequest} // the client's input has ended these
+	for _, reason := range session.Reasons() {
+		if isDone := endings[reason] == web.Done; isDone != slices.Contains(inOrder, reason) {
+			t.Errorf("%v has the ending %d", reason, endings[reason])
+		}
+	}
 }

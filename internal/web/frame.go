@@ -36,6 +36,7 @@ const (
 	tryAgainLater  = 1013
 	firstOfPrivate = 3000
 	unwelcome      = 4003 // ours, after HTTP's 403
+	conflict       = 4009 // ours, after HTTP's 409
 	lastOfPrivate  = 4999
 )
 

@@ -15,11 +15,12 @@ const (
 	Unwelcome               // kicked, banned, or without a token
 	Lost                    // it broke the rules, or seems to have vanished
 	Crowded                 // refused while too many others are closing: nobody waits for its close frame
+	Displaced               // its name belongs to another client now
 )
 
 var codes = map[Ending]int{
 	Done: normalClosure, Stopping: goingAway, NotServed: policyViolated, Full: tryAgainLater, Unwelcome: unwelcome,
-	Lost: policyViolated, Crowded: tryAgainLater,
+	Lost: policyViolated, Crowded: tryAgainLater, Displaced: conflict,
 }
 
 // socket answers a request for /ws.

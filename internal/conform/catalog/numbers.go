@@ -78,7 +78,7 @@ func Numbers() []Number {
 		{"P-75", []string{"403", "200 characters"}, nil, operator},
 		{"P-76", []string{"10 s", "128 bytes"}, nil, operator},
 		{"P-90", []string{"16 KiB"}, nil, webSocket},
-		{"P-91", []string{"403", "1002", "1003", "1007", "1001", "1008", "1013", "4003", "20 s", "10 s"}, nil, webSocket},
+		{"P-91", []string{"403", "1002", "1003", "1007", "1001", "1008", "1013", "4003", "4009", "20 s", "10 s"}, nil, webSocket},
 		{"X-2", []string{"1", "2^53−1", "1970", "24 bytes", "0"}, nil, extension},
 		{"X-4", []string{"0", "8 s"}, nil, extension},
 		{"X-5", []string{"100", "1,000", "0"}, nil, extension},
