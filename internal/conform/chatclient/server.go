@@ -273,11 +273,18 @@ func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...str
 	return command
 }
 
-// asksItself is asksSomehow, but the number of a choice is no command. A program like nc only passes it on.
-func asksItself(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
+// asksItself is asksSomehow, but the line must be an attempt at the command. A program like nc only
+// passes on the number of the choice. A command with an argument has at least that, or its verb.
+func asksItself(t *conform.ClientT, p *conform.Peer, verb, action string, args ...string) {
 	command := strings.TrimSpace(asksSomehow(t, p, action, args...))
-	if command == t.Key(action, args...) && strings.Trim(command, "0123456789") == "" {
-		t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(command))
+	if key := t.Key(action, args...); strings.HasSuffix(" "+command, " "+key) && strings.Trim(key, "0123456789") == "" {
+		t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(key))
+	}
+	has := func(part string) bool { // in any case, and in UTF-16 too
+		return strings.Contains(strings.ToLower(strings.ReplaceAll(command, "\x00", "")), strings.ToLower(part))
+	}
+	if len(args) > 0 && !has(verb) && !slices.ContainsFunc(strings.Fields(args[0]), has) {
+		t.Fail(conform.WrongLine, "a command", "it sends %s", conform.Quote(command))
 	}
 }
 

@@ -85,22 +85,27 @@ input("> ")
 	passesOnce(t, behind, check)
 }
 
-// A program like nc sends no command at all, so that is no mistake in one. It earned 44 of 78 points.
+// A program like nc sends no command at all, so that is no mistake in one. These earned 44 of 78 points.
 func TestRelayIsNoClient(t *testing.T) {
 	t.Parallel()
 	const relay = `
 import socket, sys, threading
-server = socket.create_connection(tuple(sys.argv[1:]))
+server = socket.create_connection(tuple(sys.argv[1:3]))
 threading.Thread(target=lambda: [print(line, end="") for line in server.makefile()], daemon=True).start()
 print("> ", end="")
 for line in sys.stdin:
-    server.sendall(line.encode())
+    server.sendall(sys.argv[3].replace("LINE", line.strip()).encode() + b"\n")
     print("> ", end="")
 `
 	only := []string{"client-login", "client-login-refused"}
-	for _, r := range run(t, conform.Options{Programs: started(t, "python3", "-c", relay, "{host}", "{port}"), Only: only}).Results {
-		if slices.Contains(only, r.Check.ID) && r.Status == conform.Passed {
-			t.Error(describe(r))
-		}
+	for _, sends := range []string{"LINE", "msg LINE", "x"} {
+		t.Run(sends, func(t *testing.T) {
+			t.Parallel()
+			for _, r := range run(t, conform.Options{Programs: started(t, "python3", "-c", relay, "{host}", "{port}", sends), Only: only}).Results {
+				if slices.Contains(only, r.Check.ID) && r.Status == conform.Passed {
+					t.Error(describe(r))
+				}
+			}
+		})
 	}
 }
