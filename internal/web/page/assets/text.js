@@ -95,8 +95,8 @@ function ordinaryPart(text, most = maxUnusual) {
   return text;
 }
 
-/** Where the script changes, a browser looks for a font for each new character (decision 54). */
-const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
+/** Where the script changes or a mark follows, a browser looks for a font for each new character (decision 54). */
+const runs = /(?:[\u4e00-\u9fff]+|[\uac00-\ud7a3]+)(?![\p{M}\p{Cf}])|[^ -\u06ff]/gu;
 /** The first characters of the latest runs. */
 const familiar = new Set();
 const maxFamiliar = 3000;

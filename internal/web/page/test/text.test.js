@@ -271,4 +271,7 @@ test("after thousands of different characters, a text may change its script only
   assert.deepEqual([shown[0], shown.at(-1)], [6, 1], "texts that appear at once share the new characters");
   for (let i = 10_000; i < 13_000; i++) visibleOf([han(i)]);
   assert.equal(visibleOf([mixed[0]])[0], 41, "a sender cannot make all characters familiar, a few at a time");
+  visibleOf(["一"]);
+  const marked = Array.from({ length: 300 }, (_, i) => `一${han(13_000 + i)}\u0301`).join("");
+  assert.equal(visibleOf([marked])[0], 61, "a letter with a mark counts, also within a run");
 });
