@@ -37,8 +37,11 @@ to type into it.`, standard),
   parley check %[1]s -- python3 client.py {host} {port}
   parley check %[1]s`, kind),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			addresses, command := cutCommand(cmd, args)
 			return f.check(cmd.Context(), w, kind, func() error {
+				addresses, command, err := cutCommand(cmd, args)
+				if err != nil {
+					return err
+				}
 				listen, err := listenAt(addresses, port)
 				if err == nil {
 					err = f.programs(w, command, listen, standard)

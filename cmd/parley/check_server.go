@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,8 +38,11 @@ incomplete lines.`, port),
   parley check %[1]s --only P-6              one rule, or one check
   parley check %[1]s --html report.html      with a diagram of each check`, kind, port),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			addresses, command := cutCommand(cmd, args)
 			return f.check(cmd.Context(), w, kind, func() error {
+				addresses, command, err := cutCommand(cmd, args)
+				if err != nil {
+					return err
+				}
 				if len(addresses) > 1 {
 					return usagef("%q is not one address; write -- before the program to check", strings.Join(addresses, " "))
 				}
@@ -59,12 +63,19 @@ incomplete lines.`, port),
 	return cmd
 }
 
-// cutCommand returns the arguments before and after the --.
-func cutCommand(cmd *cobra.Command, args []string) (addresses, command []string) {
-	if at := cmd.ArgsLenAtDash(); at >= 0 {
-		return args[:at], args[at:]
+// cutCommand returns the arguments before and after the --. An empty variable of a shell in either
+// place is an error, or the program at the default address would get the grade.
+func cutCommand(cmd *cobra.Command, args []string) (addresses, command []string, err error) {
+	addresses = args
+	if at := cmd.ArgsLenAtDash(); at == len(args) {
+		return nil, nil, usagef("no program follows --; name one, or leave -- out")
+	} else if at >= 0 {
+		addresses, command = args[:at], args[at:]
 	}
-	return args, nil
+	if slices.Contains(addresses, "") {
+		return nil, nil, usagef("the address is empty; write HOST:PORT, or leave it out")
+	}
+	return addresses, command, nil
 }
 
 // server prepares the server under test, without a connection to it: a server may accept
