@@ -93,6 +93,7 @@ var text = []*conform.Check{
 			for _, c := range []struct{ sent, arrives string }{
 				{"a\u2028msg mallory forged", "a?msg mallory forged"},
 				{"a\u2029b", "a?b"},
+				{"\u2028a", "?a"},
 				{"a\u2028\u2028\u2029\u2029b", "a????b"},
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))

@@ -95,11 +95,12 @@ func (c *pickyConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// A server may have a separate path for long lines, or for senders in sync mode.
+// A server may have a separate path for long lines, a first character, or senders in sync mode.
 func TestSeparatorIsCheckedOnEachPath(t *testing.T) {
 	address := parley(t, block)
 	for name, leaks := range map[string]func(before, last string) bool{
 		"long line": func(_, last string) bool { return len(last) > 2000 },
+		"beginning": func(_, last string) bool { return strings.HasPrefix(last, "msg \u2028") },
 		"sync mode": func(before, _ string) bool { return strings.Contains(before, "sync\n") },
 	} {
 		opts := through(address, func(conn net.Conn) net.Conn {
