@@ -146,7 +146,7 @@ func TestMessagesBehindPlacesCountOnce(t *testing.T) {
 }
 
 // If each member that leaves counted those messages again, a crowd that gives up would pass the
-// limit many times over, and the inboxes of others would pay for that.
+// limit many times over.
 //
 // Rules: P-74
 func TestMessagesBehindPlacesCountOnceAfterTheEnd(t *testing.T) {
