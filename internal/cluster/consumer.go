@@ -48,7 +48,7 @@ func (n *remote) Follow(ctx context.Context, from Log, sequence uint64) (<-chan 
 		defer cancel()
 		defer stop()
 		for err := error(nil); err == nil; {
-			err = pull(consumer, cap(entries), pass, jetstream.FetchContext(ctx), jetstream.FetchHeartbeat(heartbeat))
+			err = pull(consumer, cap(entries), pullBytes, pass, jetstream.FetchContext(ctx), jetstream.FetchHeartbeat(heartbeat))
 		}
 	}()
 	return entries, nil
@@ -111,10 +111,10 @@ func complete(to receiver) receiver {
 	}
 }
 
-// pull waits for entries, and passes on up to count of them and up to pullBytes, or a single longer
+// pull waits for entries, and passes on up to count of them and up to size bytes, or a single longer
 // one. The library's endless iterator stalls if entries use up a limit of bytes exactly.
-func pull(from jetstream.Consumer, count int, to receiver, opts ...jetstream.FetchOpt) error {
-	got, err := fetch(from, count, to, append(opts, jetstream.FetchMaxBytes(pullBytes)))
+func pull(from jetstream.Consumer, count, size int, to receiver, opts ...jetstream.FetchOpt) error {
+	got, err := fetch(from, count, to, append(opts, jetstream.FetchMaxBytes(size)))
 	if err == nil && !got {
 		_, err = fetch(from, 1, to, opts)
 	}
@@ -204,7 +204,7 @@ func (n *remote) read(ctx context.Context, from uint64, count int) (found []Entr
 		found = append(found, n.entry(Messages, m, meta))
 		return nil
 	}
-	err = pull(consumer, int(min(info.NumPending, uint64(count))), complete(add), jetstream.FetchContext(ctx))
+	err = pull(consumer, int(min(info.NumPending, uint64(count))), readBytes, complete(add), jetstream.FetchContext(ctx))
 	if err == nil && len(found) == 0 {
 		return nil, errMissing
 	}

@@ -32,7 +32,7 @@ func (batch) Error() error                     { return nil }
 func TestOverduePullMayHaveLostEntries(t *testing.T) {
 	for after, want := range map[time.Duration]error{30100 * time.Millisecond: nil, 31 * time.Second: errMissing} {
 		synctest.Test(t, func(t *testing.T) {
-			if err := pull(silent{after: after}, 1, nil); !errors.Is(err, want) {
+			if err := pull(silent{after: after}, 1, pullBytes, nil); !errors.Is(err, want) {
 				t.Errorf("after %v: got %v, want %v", after, err, want)
 			}
 		})

@@ -26,6 +26,8 @@ const (
 	headers = 256
 	// pullBytes is how much one request for entries may bring. All answers and pongs wait behind it.
 	pullBytes = 1 << 20
+	// readBytes is the same for old messages, which any client can ask for.
+	readBytes = 256 << 10
 	// duplicates is how long NATS remembers the ID of a block, so that a second
 	// attempt does not make a second message.
 	duplicates = time.Minute

@@ -17,9 +17,8 @@ type archive struct{ room *Room }
 // errLagging makes a request be repeated, or messages would be missing without a gap.
 var errLagging = errors.New("a replica that is behind has answered")
 
-// One read has at most oneRead blocks, and about readSize bytes, because answers to senders wait
-// behind it. The first read of a search has at most firstRead blocks, whose size is still unknown.
-const oneRead, firstRead, readSize = 128, 16, 256 << 10
+// oneRead is how many blocks are read in one go at most.
+const oneRead = 128
 
 // blocksFor returns how many blocks to read for n messages. The block of the given ID may have
 // none of them.
@@ -49,7 +48,7 @@ func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
 			r.first = max(r.first, idOf(r.base, has.First))
 		}
 	})
-	return &past{ctx: ctx, link: l, has: has, fit: firstRead}, func() { stop(); cancel() }, err
+	return &past{ctx: ctx, link: l, has: has, fit: oneRead}, func() { stop(); cancel() }, err
 }
 
 // past is one search in the log of messages.
@@ -60,7 +59,7 @@ type past struct {
 
 	found []history.Message
 	size  int    // bytes in found
-	fit   uint64 // how many blocks of the last read's size fit into readSize
+	fit   uint64 // how many blocks of the last read's size fit into one read
 }
 
 // read adds messages from the blocks between two sequences if their IDs are between after and
@@ -103,13 +102,13 @@ func (p *past) read(from, to uint64, after, before int64) (next uint64, err erro
 	return entries[len(entries)-1].Sequence + 1, nil
 }
 
-// fitting returns how many entries like these fit into one read: at least one.
+// fitting returns how many entries like these fit into one read, with some room for longer ones.
 func fitting(entries []Entry) uint64 {
-	size := 1
+	size := 0
 	for _, e := range entries {
-		size += len(e.Value)
+		size += headers + len(e.Value)
 	}
-	return uint64(max(1, readSize*len(entries)/size))
+	return uint64(max(1, readBytes*7/8*len(entries)/size))
 }
 
 // Before returns the newest n messages with IDs smaller than id.
@@ -124,14 +123,18 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 		return nil, err
 	}
 	var newer []history.Message
+	var floor uint64 // a read that began below it has not reached its end
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
 		from, size := max(p.has.First, to-min(to, a.blocksFor(n), p.fit)+1), p.size
+		if to >= floor {
+			from = max(from, floor)
+		}
 		next, err := p.read(from, to, 0, id)
 		if err != nil {
 			return nil, err
 		}
-		if next <= to { // the blocks are long, and the newest are missing: ask for fewer
-			p.fit, p.found, p.size = min(p.fit, next-from), nil, size
+		if next <= to { // the blocks are long, and the newest are missing: begin later
+			floor, p.found, p.size = next, nil, size
 			continue
 		}
 		newer, p.found = append(p.found, newer...), nil
@@ -148,7 +151,7 @@ func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message,
 		return nil, err
 	}
 	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < proto.MaxBlock; {
-		if from, err = p.read(from, min(from+min(a.blocksFor(n), p.fit)-1, p.has.Last), id, math.MaxInt64); err != nil {
+		if from, err = p.read(from, min(from+a.blocksFor(n)-1, p.has.Last), id, math.MaxInt64); err != nil {
 			return nil, err
 		}
 	}

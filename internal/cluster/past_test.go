@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	natsserver "github.com/nats-io/nats-server/v2/server"
+
 	"parley/internal/cluster"
 	"parley/proto"
 )
@@ -48,7 +50,7 @@ func TestCancelledReadWaitsForNothing(t *testing.T) {
 
 // A query reads little more than its answer, because answers to senders wait behind that.
 func TestPageReadsLittle(t *testing.T) {
-	const size, more = 16_000, 20
+	const size, more = 16_000, 30
 	nats := startNATS(t, t.TempDir(), 0)
 	one := open(t, nats, cluster.Options{Remember: 1})
 	a := join(t, one)
@@ -57,22 +59,42 @@ func TestPageReadsLittle(t *testing.T) {
 		a.says(strings.Repeat("x", size))
 		ids = append(ids, one.History().Newest())
 	}
-	sent := func() int64 {
-		stats, err := nats.Varz(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return stats.OutBytes
-	}
 	for n, lines := range map[int]int64{1: 1, 1000: proto.MaxBlock / size} {
 		for _, page := range []proto.Page{{Range: proto.Before, ID: ids[200], N: n}, {Range: proto.Since, ID: ids[200], N: n}} {
-			before := sent()
+			before := sentBy(t, nats)
 			got := history(t, one, page)
-			if read := sent() - before; read > (lines+min(14*lines, more))*size || !strings.HasPrefix(got, fmt.Sprintln("history", lines)) {
+			if read := sentBy(t, nats) - before; read > (lines+min(14*lines, more))*size || !strings.HasPrefix(got, fmt.Sprintln("history", lines)) {
 				t.Errorf("%+v: %d bytes for %.20q", page, read, got)
 			}
 		}
 	}
+}
+
+// The size of the next blocks is only a guess. A wrong one must not make a query read the same
+// blocks again and again.
+func TestPageAfterLongMessagesReadsLittle(t *testing.T) {
+	nats := startNATS(t, t.TempDir(), 0)
+	one := open(t, nats, cluster.Options{Remember: 1})
+	a := join(t, one)
+	for i := range 300 {
+		a.says(strings.Repeat("x", map[bool]int{true: 16_000, false: 10}[i < 150]))
+	}
+	for _, page := range []proto.Page{{N: 1000}, {Range: proto.Before, ID: one.History().Newest(), N: 1000}} {
+		before := sentBy(t, nats)
+		got := history(t, one, page)
+		if read := sentBy(t, nats) - before; read > 2*proto.MaxBlock || len(got) < proto.MaxBlock-16_100 {
+			t.Errorf("%+v: %d bytes for %.20q", page, read, got)
+		}
+	}
+}
+
+func sentBy(t *testing.T, nats *natsserver.Server) int64 {
+	t.Helper()
+	stats, err := nats.Varz(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stats.OutBytes
 }
 
 // Long messages arrive in pieces, so that other answers can pass. A page still has all that fit,
@@ -85,7 +107,7 @@ func TestLongMessagesAreReadInPieces(t *testing.T) {
 	for i := range 100 {
 		a.says(fmt.Sprintf("<%d>%s", i, strings.Repeat("x", 45_000)))
 	}
-	if entries, err := one.ReadMessages(t.Context(), 100); err != nil || len(entries) == 0 || len(entries) > 30 {
+	if entries, err := one.ReadMessages(t.Context(), 100); err != nil || len(entries) == 0 || len(entries) > 6 {
 		t.Errorf("one read has %d entries: %v", len(entries), err)
 	}
 	for first, page := range map[int]proto.Page{0: {Range: proto.Since, ID: 1, N: 100}, 77: {N: 100}} {
