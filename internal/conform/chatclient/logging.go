@@ -92,7 +92,7 @@ func surveyLogin(t *conform.ClientT) {
 		p := connected(t)
 		if t.Manages(func() {
 			for _, answer := range []string{first, "loginok"} { // the second login shows that the program has read the answer
-				asksItself(t, p, "login", "login", user(t))
+				asksItself(t, p, "login", user(t))
 				reply(t, p, answer)
 			}
 		}) {
@@ -105,7 +105,7 @@ func surveyLogin(t *conform.ClientT) {
 		if c.action == "login" || c.action == "private" || c.optional || t.Step() < c.step || !t.Offers(c.action, c.args...) {
 			continue
 		}
-		asksItself(t, p, strings.Fields(c.line)[0], c.action, c.args...)
+		asksItself(t, p, c.action, c.args...)
 		p.Send(c.answer)
 	}
 	t.Learn(withoutLogin)

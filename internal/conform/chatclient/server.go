@@ -257,34 +257,38 @@ func asks(t *conform.ClientT, p *conform.Peer, judge, command, action string, ar
 	p.Expect(sends(command))
 }
 
-// asksSomehow makes the program send any command, once or twice. A query behind it stays, so that it
-// gets its answer after that of the command. It returns the command.
-func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) string {
+// asksSomehow makes the program send any command, once or twice.
+func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
+	t.Choose(action, args...)
+	readSomehow(t, p, action)
+}
+
+// readSomehow reads any command, and reports whether a second one has come with it. A query behind it
+// stays, so that it gets its answer after that of the command.
+func readSomehow(t *conform.ClientT, p *conform.Peer, action string) (twice bool) {
 	want := aCommand
 	if isQuery(action) {
 		want = anything
 	}
-	t.Choose(action, args...)
 	command := p.Expect(want)
 	t.Let(conform.Silence)
 	if next, _ := p.Peek(); !isQuery(next) || strings.TrimSpace(next) == strings.TrimSpace(command) {
-		p.Line(0)
+		_, twice = p.Line(0)
 	}
-	return command
+	return twice
 }
 
-// asksItself is asksSomehow, but the line must be an attempt at the command. A program like nc only
-// passes on the number of the choice. A command with an argument has at least that, or its verb.
-func asksItself(t *conform.ClientT, p *conform.Peer, verb, action string, args ...string) {
-	command := strings.TrimSpace(asksSomehow(t, p, action, args...))
-	if key := t.Key(action, args...); strings.HasSuffix(" "+command, " "+key) && strings.Trim(key, "0123456789") == "" {
-		t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(key))
-	}
-	has := func(part string) bool { // in any case, and in UTF-16 too
-		return strings.Contains(strings.ToLower(strings.ReplaceAll(command, "\x00", "")), strings.ToLower(part))
-	}
-	if len(args) > 0 && !has(verb) && !slices.ContainsFunc(strings.Fields(args[0]), has) {
-		t.Fail(conform.WrongLine, "a command", "it sends %s", conform.Quote(command))
+// asksItself is asksSomehow, but fails if the program sends a line for the choice, and another one for
+// its argument. A program like nc does that, and has no commands.
+func asksItself(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
+	early := false
+	t.ChooseWhile(func() {
+		t.Let(conform.Silence)
+		line, came := p.Peek()
+		early = came && !isQuery(line)
+	}, action, args...)
+	if readSomehow(t, p, action) && early {
+		t.Fail(conform.WrongLine, "one command", "it sends a line for each line that its user types")
 	}
 }
 

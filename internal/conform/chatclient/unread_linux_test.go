@@ -2,7 +2,6 @@ package chatclient_test
 
 import (
 	"os/exec"
-	"slices"
 	"testing"
 
 	"parley/internal/conform"
@@ -85,24 +84,27 @@ input("> ")
 	passesOnce(t, behind, check)
 }
 
-// A program like nc sends no command at all, so that is no mistake in one. These earned 44 of 78 points.
+// A program like nc sends a line for each one that is typed. That is no mistake in a command, and
+// it earned 44 of 78 points. But a client may send its user's choice instead of the name.
 func TestRelayIsNoClient(t *testing.T) {
 	t.Parallel()
-	const relay = `
+	const program = `
 import socket, sys, threading
 server = socket.create_connection(tuple(sys.argv[1:3]))
 threading.Thread(target=lambda: [print(line, end="") for line in server.makefile()], daemon=True).start()
-print("> ", end="")
-for line in sys.stdin:
-    server.sendall(sys.argv[3].replace("LINE", line.strip()).encode() + b"\n")
-    print("> ", end="")
+while True:
+    line = input("> ")
+    server.sendall(eval(sys.argv[3]).encode() + b"\n")
 `
-	only := []string{"client-login", "client-login-refused"}
-	for _, sends := range []string{"LINE", "msg LINE", "x"} {
+	for sends, isClient := range map[string]bool{
+		`line`: false, `"msg " + line`: false, `"login"`: false,
+		`input("name: ") and "login 3" if line == "3" else "sync"`: true,
+	} {
 		t.Run(sends, func(t *testing.T) {
 			t.Parallel()
-			for _, r := range run(t, conform.Options{Programs: started(t, "python3", "-c", relay, "{host}", "{port}", sends), Only: only}).Results {
-				if slices.Contains(only, r.Check.ID) && r.Status == conform.Passed {
+			opts := conform.Options{Programs: started(t, "python3", "-c", program, "{host}", "{port}", sends), Only: []string{"client-login-refused"}}
+			for _, r := range run(t, opts).Results {
+				if r.Check.ID == opts.Only[0] && (r.Status == conform.Passed) != isClient {
 					t.Error(describe(r))
 				}
 			}
