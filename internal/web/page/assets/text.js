@@ -95,23 +95,24 @@ function ordinaryPart(text, most = maxUnusual) {
   return text;
 }
 
-/** Where the script changes or a mark follows, a browser looks for a font for each new character (decision 54). */
-const runs = /(?:[\u4e00-\u9fff]+|[\uac00-\ud7a3]+)(?![\p{M}\p{Cf}])|[^ -\u06ff]/gu;
-/** The first characters of the latest runs. */
+/** For each run of a script, a browser may look for a font for one new character (decision 54). */
+const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
+/** Characters of the latest runs. Each run adds at most one, because the browser still knows no font for the others. */
 const familiar = new Set();
 const maxFamiliar = 3000;
 
 /** Returns the beginning of a text that has few new characters. @param {string} text @param {{ left: number }} all */
 function familiarPart(text, all) {
   let few = maxUnusual;
-  for (const { index } of text.matchAll(runs)) {
-    const first = text.codePointAt(index);
-    if (!familiar.delete(first) && familiar.size === maxFamiliar) {
+  for (const { 0: run, index } of text.matchAll(runs)) {
+    const fresh = [...run].find((c) => !(familiar.delete(c) && familiar.add(c))); // the others become the newest
+    if (!fresh) continue;
+    if (familiar.size === maxFamiliar) {
       if (few-- === 0 || all.left-- <= 0) return text.slice(0, index);
       const [oldest] = familiar;
       familiar.delete(oldest);
     }
-    familiar.add(first);
+    familiar.add(fresh);
   }
   return text;
 }

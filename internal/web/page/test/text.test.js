@@ -272,6 +272,11 @@ test("after thousands of different characters, a text may change its script only
   for (let i = 10_000; i < 13_000; i++) visibleOf([han(i)]);
   assert.equal(visibleOf([mixed[0]])[0], 41, "a sender cannot make all characters familiar, a few at a time");
   visibleOf(["一"]);
-  const marked = Array.from({ length: 300 }, (_, i) => `一${han(13_000 + i)}\u0301`).join("");
-  assert.equal(visibleOf([marked])[0], 61, "a letter with a mark counts, also within a run");
+  for (const [n, end] of ["\u0301", "a", "一a"].entries()) {
+    const hidden = Array.from({ length: 200 }, (_, i) => `一${han(13_000 + 200 * n + i)}${end}`).join("");
+    assert.equal(visibleOf([hidden])[0], 20 * (2 + end.length), "a new letter counts anywhere in its run");
+  }
+  const letters = Array.from({ length: 400 }, (_, i) => han(14_000 + i));
+  visibleOf([letters.join("")]);
+  assert.equal(visibleOf([letters.join("a")])[0], 42, "a run makes only one letter familiar");
 });
