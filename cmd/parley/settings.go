@@ -110,6 +110,9 @@ func (s *settings) applyValues(path string, values map[string]any) error {
 		if f == nil || key == configFlag {
 			return usagef("--config: %s: there is no setting %q%s", path, key, didYouMean(key, flagNames(s.flags, strings.Clone)))
 		}
+		if list, _ := values[key].([]any); slices.ContainsFunc(list, func(item any) bool { return isEmpty(f, fmt.Sprint(item)) }) {
+			return usagef("--config: %s: %s has an empty item; fill it in, or remove it", path, key)
+		}
 		value := joined(f, values[key])
 		switch value.(type) {
 		case string, int64, bool, float64:
