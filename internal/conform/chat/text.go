@@ -79,6 +79,7 @@ var text = []*conform.Check{
 			}
 			replacedInPrivate(t, peers, controls()...)
 			replacedInInbox(t, "\x1b\v\f\x1c\x1d\x1e\u0085\u009b") // these end a line or begin a terminal's command
+			replacedOnOtherPaths(t, peers[1], "\u0085\x1b")
 		},
 	},
 	{
@@ -93,7 +94,6 @@ var text = []*conform.Check{
 			for _, c := range []struct{ sent, arrives string }{
 				{"a\u2028msg mallory forged", "a?msg mallory forged"},
 				{"a\u2029b", "a?b"},
-				{"\u2028a", "?a"},
 				{"a\u2028\u2028\u2029\u2029b", "a????b"},
 			} {
 				arrives(t, peers[0], peers[1], t.Text(c.sent), t.Text(c.arrives))
@@ -101,7 +101,7 @@ var text = []*conform.Check{
 			lastSeparator(t, peers[0], peers[1])
 			replacedInPrivate(t, peers, "\u2028\u2029")
 			replacedInInbox(t, "\u2028\u2029")
-			separatorOnOtherPaths(t, peers[1])
+			replacedOnOtherPaths(t, peers[1], "\u2028\u2029")
 			splitSeparator(t, peers[0], peers[1])
 		},
 	},
@@ -133,26 +133,30 @@ func lastSeparator(t *conform.ServerT, alice, bob *conform.Peer) {
 	}))
 }
 
-// separatorOnOtherPaths fails the check only if the separator arrives. Other checks judge long lines
-// and sync mode.
-func separatorOnOtherPaths(t *conform.ServerT, bob *conform.Peer) {
+// replacedOnOtherPaths fails the check only if one of the harmful characters arrives. Other checks
+// judge long lines and sync mode.
+func replacedOnOtherPaths(t *conform.ServerT, bob *conform.Peer, harmful string) {
 	erin := chatter(t, "erin")
 	erin.Ignore()
-	try := func(path, padding string) {
-		erin.TrySend("msg " + t.Text(path) + padding + " a\u2028b\n")
-		if strings.Contains(lineWith(t, bob, t.Text(path)), "\u2028") {
-			t.Fail(conform.WrongLine, "a `?` instead of U+2028 "+path+" too", "bob got U+2028")
-		}
+	try := func(command string) {
+		erin.TrySend(command + "\n")
 		erin.Line(t.Timeout())
+	}
+	say := func(before, path, after string) {
+		try("msg " + before + t.Text(path) + after)
+		if line := lineWith(t, bob, t.Text(path)); strings.ContainsAny(line, harmful) {
+			t.Fail(conform.WrongLine, "a `?` for each of these characters "+path+" too", "bob got %s", conform.Quote(line+"\n"))
+		}
+	}
+	for _, char := range harmful {
+		say(string(char), "at the start of a text", "")
 	}
 	if t.Step() >= conform.ExtraStep {
-		erin.TrySend("sync\n")
-		erin.Line(t.Timeout())
-		try("from a sender in sync mode", "")
-		erin.TrySend("async\n")
-		erin.Line(t.Timeout())
+		try("sync")
+		say("", "from a sender in sync mode", " a"+harmful+"b")
+		try("async")
 	}
-	try("in a long line", " "+longText(t, 3000))
+	say("", "in a long line", " "+longText(t, 3000)+" a"+harmful+"b")
 }
 
 // splitSeparator fails the check only if the separator arrives. Other checks judge split lines.

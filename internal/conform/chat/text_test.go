@@ -100,14 +100,18 @@ func TestSeparatorIsCheckedOnEachPath(t *testing.T) {
 	address := parley(t, block)
 	for name, leaks := range map[string]func(before, last string) bool{
 		"long line": func(_, last string) bool { return len(last) > 2000 },
-		"beginning": func(_, last string) bool { return strings.HasPrefix(last, "msg \u2028") },
+		"beginning": func(_, last string) bool {
+			return strings.HasPrefix(last, "msg \xe2") || strings.HasPrefix(last, "msg \xc2")
+		},
 		"sync mode": func(before, _ string) bool { return strings.Contains(before, "sync\n") },
 	} {
-		opts := through(address, func(conn net.Conn) net.Conn {
-			return &pickyConn{leakyConn: leakyConn{conn, "msg ", "\u2028"}, leaks: leaks}
-		})
-		if r := runAlone(t, "text-line-separators", opts); r.Status != conform.Failed {
-			t.Errorf("%s: %s %s", name, r.Status, r.Message)
+		for harmful, check := range map[string]string{"\u2028": "text-line-separators", "\u2029": "text-line-separators", "\u0085": "text-control"} {
+			opts := through(address, func(conn net.Conn) net.Conn {
+				return &pickyConn{leakyConn: leakyConn{conn, "msg ", harmful}, leaks: leaks}
+			})
+			if r := runAlone(t, check, opts); r.Status != conform.Failed {
+				t.Errorf("%s, %q: %s %s", name, harmful, r.Status, r.Message)
+			}
 		}
 	}
 }
