@@ -86,30 +86,43 @@ func login(t *conform.ClientT) {
 	p.Silent(0) // fails if the connection has ended
 }
 
-// surveyLogin looks whether the other checks can continue after a wrong login, or without one.
+// surveyLogin looks whether the other checks can continue after a wrong login, or without one. The
+// program must have at least one command right. Otherwise it would earn points by printing all that arrives.
 func surveyLogin(t *conform.ClientT) {
+	all := commands(t)
+	isClient := !t.Overlooks(syncID) && !isAsync(t)
+	tryOthers := func(p *conform.Peer) {
+		for _, c := range all[1:] {
+			if c.action != "private" && !c.optional && t.Step() >= c.step && t.Offers(c.action, c.args...) {
+				isClient = asksItself(t, p, c) || isClient
+				p.Send(c.answer)
+			}
+		}
+	}
+	overlook := func(habit string) {
+		if !isClient {
+			t.Fail(conform.WrongLine, "at least one command of the protocol", "it sends none")
+		}
+		t.Overlook(conform.Habit{Says: habit})
+	}
 	for _, first := range []string{"loginok", "loginerr " + taken} { // a program may log in only once
 		p := connected(t)
 		if t.Manages(func() {
 			for _, answer := range []string{first, "loginok"} { // the second login shows that the program has read the answer
-				asksItself(t, p, "login", user(t))
+				isClient = asksItself(t, p, all[0]) || isClient
 				reply(t, p, answer)
 			}
 		}) {
-			t.Overlook(conform.Habit{Says: "the wrong login"})
+			if !isClient {
+				t.Manages(func() { tryOthers(p) })
+			}
+			overlook("the wrong login")
 			return
 		}
 	}
-	p := connected(t)
-	for _, c := range commands(t) {
-		if c.action == "login" || c.action == "private" || c.optional || t.Step() < c.step || !t.Offers(c.action, c.args...) {
-			continue
-		}
-		asksItself(t, p, c.action, c.args...)
-		p.Send(c.answer)
-	}
+	tryOthers(connected(t))
 	t.Learn(withoutLogin)
-	t.Overlook(conform.Habit{Says: "the missing login"})
+	overlook("the missing login")
 }
 
 func loginRefused(t *conform.ClientT) {

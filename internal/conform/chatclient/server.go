@@ -257,39 +257,30 @@ func asks(t *conform.ClientT, p *conform.Peer, judge, command, action string, ar
 	p.Expect(sends(command))
 }
 
-// asksSomehow makes the program send any command, once or twice.
-func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
-	t.Choose(action, args...)
-	readSomehow(t, p, action)
-}
-
-// readSomehow reads any command, and reports whether a second one has come with it. A query behind it
-// stays, so that it gets its answer after that of the command.
-func readSomehow(t *conform.ClientT, p *conform.Peer, action string) (twice bool) {
+// asksSomehow makes the program send any command, once or twice. A query behind it stays, so that it
+// gets its answer after that of the command. It returns the command.
+func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...string) string {
 	want := aCommand
 	if isQuery(action) {
 		want = anything
 	}
+	t.Choose(action, args...)
 	command := p.Expect(want)
 	t.Let(conform.Silence)
 	if next, _ := p.Peek(); !isQuery(next) || strings.TrimSpace(next) == strings.TrimSpace(command) {
-		_, twice = p.Line(0)
+		p.Line(0)
 	}
-	return twice
+	return command
 }
 
-// asksItself is asksSomehow, but fails if the program sends a line for the choice, and another one for
-// its argument. A program like nc does that, and has no commands.
-func asksItself(t *conform.ClientT, p *conform.Peer, action string, args ...string) {
-	early := false
-	t.ChooseWhile(func() {
-		t.Let(conform.Silence)
-		line, came := p.Peek()
-		early = came && !isQuery(line)
-	}, action, args...)
-	if readSomehow(t, p, action) && early {
-		t.Fail(conform.WrongLine, "one command", "it sends a line for each line that its user types")
+// asksItself is asksSomehow, but the number of a choice is no command. A program like nc only passes it on.
+// It reports whether the command was right, apart from its case, its encoding and additions.
+func asksItself(t *conform.ClientT, p *conform.Peer, c command) (right bool) {
+	line := strings.TrimSpace(asksSomehow(t, p, c.action, c.args...))
+	if line == t.Key(c.action, c.args...) && strings.Trim(line, "0123456789") == "" {
+		t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(line))
 	}
+	return strings.Contains(strings.ToLower(strings.ReplaceAll(line, "\x00", "")), strings.ToLower(c.line))
 }
 
 // user returns the name for logins.

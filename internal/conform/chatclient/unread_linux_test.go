@@ -84,21 +84,27 @@ input("> ")
 	passesOnce(t, behind, check)
 }
 
-// A program like nc sends a line for each one that is typed. That is no mistake in a command, and
-// it earned 44 of 78 points. But a client may send its user's choice instead of the name.
+// A program like nc has no command at all, so that is no mistake in one. It earned 44 of 78 points.
+// A client with another command may get its login wrong in any way.
 func TestRelayIsNoClient(t *testing.T) {
 	t.Parallel()
 	const program = `
 import socket, sys, threading
 server = socket.create_connection(tuple(sys.argv[1:3]))
 threading.Thread(target=lambda: [print(line, end="") for line in server.makefile()], daemon=True).start()
+def send(line):
+    if line:
+        server.sendall(line.encode() + b"\n")
+def other(choice):
+    return "msg " + input("text: ") if choice == "4" else "dance"
 while True:
     line = input("> ")
-    server.sendall(eval(sys.argv[3]).encode() + b"\n")
+    send(eval(sys.argv[3]))
 `
 	for sends, isClient := range map[string]bool{
-		`line`: false, `"msg " + line`: false, `"login"`: false,
-		`input("name: ") and "login 3" if line == "3" else "sync"`: true,
+		`line`: false, `"msg " + line`: false, `"login"`: false, `line.isdigit() and line`: false,
+		`input("name: ") and "login 3" if line == "3" else other(line)`:    true,
+		`send("login") or input("name: ") if line == "3" else other(line)`: true,
 	} {
 		t.Run(sends, func(t *testing.T) {
 			t.Parallel()
