@@ -78,6 +78,24 @@ func TestAnyVersionOfTLSIsRefused(t *testing.T) {
 	}
 }
 
+// hastyConn makes a correct server seem to look for HTTP only in its first read.
+type hastyConn struct{ net.Conn }
+
+func (c hastyConn) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte("TP/1.")) {
+		p = slices.Concat([]byte("x"), p[1:])
+	}
+	return c.Conn.Write(p)
+}
+
+func TestRequestInTwoSegmentsIsRefused(t *testing.T) {
+	t.Parallel()
+	r := runAlone(t, "browser-refused", through(parley(t, block), func(c net.Conn) net.Conn { return hastyConn{c} }))
+	if r.Status != conform.Failed {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}
+
 // hauntingConn makes a correct server seem to keep a browser in its list after it has refused it.
 type hauntingConn struct {
 	net.Conn

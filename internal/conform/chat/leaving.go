@@ -246,6 +246,11 @@ func browserRefused(t *conform.ServerT) {
 		browser.Ended()
 		browser.TrySend("msg " + t.Text("forged later") + "\n") // the body may have its own segment
 	}
+	t.Note("The request line may arrive in two segments.")
+	split := t.Dial("brave")
+	split.SendParts("POST / HT", "TP/1.1\r\n")
+	split.ExpectLine(notSupported)
+	split.Ended()
 	t.Note("The first message of TLS may contain commands too. Its third byte depends on the version.")
 	for i, opening := range []string{"\x16\x03\x01\x02\x00\x01", "\x16\x03\x03\x02\x00\x01"} {
 		secure := t.Dial(fmt.Sprint("edge", i+1))
