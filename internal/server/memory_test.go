@@ -50,17 +50,7 @@ func TestMemoryLimit(t *testing.T) {
 		talker.expect(fmt.Sprintf("msg %d %s", i, padding), fmt.Sprintf("msgok %d", members))
 	}
 	var text string
-	value := func(metric string) int {
-		found := regexp.MustCompile(`(?m)^` + metric + ` (\S+)$`).FindStringSubmatch(text)
-		if found == nil {
-			t.Fatalf("no %s", metric)
-		}
-		n, err := strconv.ParseFloat(found[1], 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return int(n)
-	}
+	value := func(metric string) int { return valueIn(t, text, metric) }
 	for { // the last message may have been too much
 		_, text = get(t, addrs["admin"], "/metrics")
 		if value("parley_held_bytes") <= value("parley_held_limit_bytes") {
@@ -109,5 +99,49 @@ func TestSlowLossesAreLogged(t *testing.T) {
 	srv.Close()
 	if got := log.String(); !strings.Contains(got, "memory limit reached") {
 		t.Errorf("the log:\n%s", got)
+	}
+}
+
+// valueIn returns the value of a metric in the answer of /metrics.
+func valueIn(t *testing.T, text, metric string) int {
+	t.Helper()
+	found := regexp.MustCompile(`(?m)^` + metric + ` (\S+)$`).FindStringSubmatch(text)
+	if found == nil {
+		t.Fatalf("no %s", metric)
+	}
+	n, err := strconv.ParseFloat(found[1], 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return int(n)
+}
+
+// Short messages become one entry of an outbox, also if their senders use different ports. An entry
+// for each would be larger than the message, and would count for each member that is behind.
+//
+// Rules: P-74
+func TestMessagesFromAllPortsShareEntries(t *testing.T) {
+	opts := options()
+	opts.SpamRate, opts.InboxLimit, opts.Admin, opts.Web = 0, 1, "127.0.0.1:0", "127.0.0.1:0"
+	_, addrs := start(t, opts)
+	join(t, addrs["chat"]) // reads nothing
+	talker, visitor := join(t, addrs["chat"]), browse(t, addrs["web"])
+	talker.expect("sync", "modeok")
+	visitor.say("sync\n")
+	visitor.hear("modeok\n")
+	for range 50 { // more than the kernel takes
+		talker.expect("msg "+strings.Repeat("x", 16_000), "msgok 2")
+	}
+	heldAfter := func(pairs int) int {
+		for range pairs {
+			talker.expect("msg a", "msgok 2")
+			visitor.say("msg b\n")
+			visitor.hear("msgok 2\n")
+		}
+		_, text := get(t, addrs["admin"], "/metrics")
+		return valueIn(t, text, "parley_held_bytes")
+	}
+	if before, after := heldAfter(1), heldAfter(500); after > before+10_000 {
+		t.Errorf("1,000 short messages raise the held bytes from %d to %d", before, after)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"parley/internal/cluster"
 	"parley/internal/control"
 	"parley/internal/history"
+	"parley/internal/hub"
 	"parley/internal/loop"
 	"parley/internal/room"
 	"parley/internal/session"
@@ -166,6 +167,7 @@ func (s *Server) startLoop(silence time.Duration, held int) (err error) {
 	}
 	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go}
 	s.sessions.Memory = session.NewMemory(held, func() { s.loop.Post(s.relieve) })
+	s.sessions.Spool = new(hub.Spool)
 	s.sessions.Congestion = &session.Congestion{Sessions: s.chatSessions, Blocks: s.logCongestion}
 	go s.loop.Run()
 	return nil

@@ -204,7 +204,10 @@ func (s *Session) publish(now time.Time) (done bool) {
 	if l.messages == 0 {
 		return true
 	}
-	block := hub.NewBlock(l.spool.Store(l.gathered), l.messages)
+	if l.Spool == nil {
+		l.Spool = new(hub.Spool)
+	}
+	block := hub.NewBlock(l.Spool.Store(l.gathered), l.messages)
 	l.gathered, l.messages = l.gathered[:0], 0
 	return s.ask(now, Ask{Kind: Publish, Block: block, Stamped: s.stamped})
 }

@@ -13,6 +13,9 @@ type Limits struct {
 	WriteTimeout time.Duration // since the peer last took a byte (P-71c); 0 is none
 	OutboxLimit  int           // unsent bytes of messages from others (P-71b)
 	Memory       *Memory       // shared by all sessions (P-74); nil is no limit
+	// Spool stores public messages. All Limits of one chat must share it, or messages of their
+	// senders in turn would need an entry each in every outbox. If it is nil, these Limits make their own.
+	Spool *hub.Spool
 	// Transport is the most memory, in bytes, that the connection below uses for a peer whose
 	// lines wait.
 	Transport int
@@ -25,8 +28,7 @@ type Limits struct {
 
 // scratch is memory that all sessions use in turn, so that an idle session needs none.
 type scratch struct {
-	spare [][]byte  // for answers
-	spool hub.Spool // public messages
+	spare [][]byte // for answers
 
 	// Public messages gathered by the present session, which publishes them before it
 	// returns to its driver.
