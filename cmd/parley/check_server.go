@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -72,8 +71,10 @@ func cutCommand(cmd *cobra.Command, args []string) (addresses, command []string,
 	} else if at >= 0 {
 		addresses, command = args[:at], args[at:]
 	}
-	if slices.Contains(addresses, "") {
-		return nil, nil, usagef("the address is empty; write HOST:PORT, or leave it out")
+	for _, address := range addresses {
+		if _, port, err := net.SplitHostPort(address); address == "" || err == nil && port == "" {
+			return nil, nil, usagef("the address or its port is empty; write HOST:PORT, or leave it out")
+		}
 	}
 	return addresses, command, nil
 }
