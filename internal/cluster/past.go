@@ -123,7 +123,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 		return nil, err
 	}
 	var newer []history.Message
-	var floor uint64 // a read that began below it has not reached its end
+	var floor uint64 // no read begins below it before the blocks above it are read
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
 		from, size := max(p.has.First, to-min(to, a.blocksFor(n), p.fit)+1), p.size
 		if to >= floor {
@@ -133,8 +133,8 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 		if err != nil {
 			return nil, err
 		}
-		if next <= to { // the blocks are long, and the newest are missing: begin later
-			floor, p.found, p.size = next, nil, size
+		if next <= to { // the blocks are long, and the newest are missing: try half of the rest
+			floor, p.found, p.size = next+(to-next)/2, nil, size
 			continue
 		}
 		newer, p.found = append(p.found, newer...), nil

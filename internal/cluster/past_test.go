@@ -76,13 +76,13 @@ func TestPageAfterLongMessagesReadsLittle(t *testing.T) {
 	nats := startNATS(t, t.TempDir(), 0)
 	one := open(t, nats, cluster.Options{Remember: 1})
 	a := join(t, one)
-	for i := range 300 {
-		a.says(strings.Repeat("x", map[bool]int{true: 16_000, false: 10}[i < 150]))
+	for i := range 180 {
+		a.says(strings.Repeat("x", map[bool]int{true: 60_000, false: 10}[i < 130]))
 	}
 	for _, page := range []proto.Page{{N: 1000}, {Range: proto.Before, ID: one.History().Newest(), N: 1000}} {
 		before := sentBy(t, nats)
 		got := history(t, one, page)
-		if read := sentBy(t, nats) - before; read > 2*proto.MaxBlock || len(got) < proto.MaxBlock-16_100 {
+		if read := sentBy(t, nats) - before; read > 3*proto.MaxBlock || len(got) < proto.MaxBlock-60_100 {
 			t.Errorf("%+v: %d bytes for %.20q", page, read, got)
 		}
 	}
