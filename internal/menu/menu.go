@@ -43,7 +43,7 @@ type Options struct {
 	Token string
 
 	// Discard, if not nil, discards unread input. It also means that the input is a
-	// terminal. Lines that arrive at once are a paste there, and never choices.
+	// terminal. Lines that arrive at once after a prompt for text are a paste there, and never choices.
 	// Without Discard, each line answers a prompt.
 	Discard func()
 
