@@ -65,10 +65,12 @@ incomplete lines.`, port),
 // cutCommand returns the arguments before and after the --. An empty variable of a shell in either
 // place is an error, or the program at the default address would get the grade.
 func cutCommand(cmd *cobra.Command, args []string) (addresses, command []string, err error) {
-	addresses = args
-	if at := cmd.ArgsLenAtDash(); at == len(args) {
+	switch at := cmd.ArgsLenAtDash(); at {
+	case -1:
+		addresses = args
+	case len(args):
 		return nil, nil, usagef("no program follows --; name one, or leave -- out")
-	} else if at >= 0 {
+	default:
 		addresses, command = args[:at], args[at:]
 	}
 	for _, address := range addresses {

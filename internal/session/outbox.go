@@ -137,6 +137,7 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
 // nobody else uses, so they are copied. If they are too many for that, the whole array counts.
+// The array of a message behind a place does so already, once for all outboxes.
 func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	if !o.heard {
 		return // a client can repeat sync thousands of times in one read
@@ -146,7 +147,7 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	counted := make(map[*byte]bool)                             // by arrayOf
 	for i := range slices.Backward(o.queue.all()) {             // the newest entry of an array releases it
 		e := &o.queue.all()[i]
-		if !e.public || e.isShared() && !copies { // its array counts already, once for all outboxes
+		if !e.public || e.isShared() && !copies {
 			continue
 		}
 		if e.isShared() {

@@ -272,6 +272,11 @@ func browserRefused(t *conform.ServerT) {
 		caller.Ended()
 	}
 	hearsNothing(t, bob, "it runs commands that a web page sends through a visitor's browser")
+	onlyBrowsersRefused(t, bob)
+}
+
+// onlyBrowsersRefused sends lines that resemble a browser's request. bob has sent a line before.
+func onlyBrowsersRefused(t *conform.ServerT, bob *conform.Peer) {
 	t.Note("Only the first line of a connection can be a browser's request.")
 	for _, line := range []string{"GET / HTTP/1.1", "\x16\x03dance"} {
 		bob.Send(line)

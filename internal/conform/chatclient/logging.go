@@ -86,43 +86,60 @@ func login(t *conform.ClientT) {
 	p.Silent(0) // fails if the connection has ended
 }
 
-// surveyLogin looks whether the other checks can continue after a wrong login, or without one. The
-// program must have at least one command right. Otherwise it would earn points by printing all that arrives.
+// surveyLogin looks whether the other checks can continue after a wrong login, or without one.
 func surveyLogin(t *conform.ClientT) {
-	all := commands(t)
-	isClient := !t.Overlooks(syncID) && !isAsync(t)
-	tryOthers := func(p *conform.Peer) {
-		for _, c := range all[1:] {
-			if c.action != "private" && !c.optional && t.Step() >= c.step && t.Offers(c.action, c.args...) {
-				isClient = asksItself(t, p, c) || isClient
-				p.Send(c.answer)
-			}
-		}
-	}
-	overlook := func(habit string) {
-		if !isClient {
-			t.Fail(conform.WrongLine, "at least one command of the protocol", "it sends none")
-		}
-		t.Overlook(conform.Habit{Says: habit})
-	}
+	s := loginSurvey{t: t, isClient: !t.Overlooks(syncID) && !isAsync(t)}
 	for _, first := range []string{"loginok", "loginerr " + taken} { // a program may log in only once
 		p := connected(t)
 		if t.Manages(func() {
 			for _, answer := range []string{first, "loginok"} { // the second login shows that the program has read the answer
-				isClient = asksItself(t, p, all[0]) || isClient
+				s.ask(p, commands(t)[0])
 				reply(t, p, answer)
 			}
 		}) {
-			if !isClient {
-				t.Manages(func() { tryOthers(p) })
+			if !s.isClient {
+				t.Manages(func() { s.askForOthers(p) })
 			}
-			overlook("the wrong login")
+			s.overlook("the wrong login")
 			return
 		}
 	}
-	tryOthers(connected(t))
+	s.askForOthers(connected(t))
 	t.Learn(withoutLogin)
-	overlook("the missing login")
+	s.overlook("the missing login")
+}
+
+// loginSurvey overlooks a login only if the program has some command right. Otherwise a program like
+// nc would earn points by printing all that arrives.
+type loginSurvey struct {
+	t        *conform.ClientT
+	isClient bool // a command was right, apart from its case, its encoding and additions
+}
+
+// ask is [asksSomehow], but the number of a choice is no command.
+func (s *loginSurvey) ask(p *conform.Peer, c command) {
+	line := strings.TrimSpace(asksSomehow(s.t, p, c.action, c.args...))
+	if line == s.t.Key(c.action, c.args...) && strings.Trim(line, "0123456789") == "" {
+		s.t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(line))
+	}
+	s.isClient = s.isClient || strings.Contains(strings.ToLower(strings.ReplaceAll(line, "\x00", "")), strings.ToLower(c.line))
+}
+
+// askForOthers makes the program send the commands that need no login.
+func (s *loginSurvey) askForOthers(p *conform.Peer) {
+	for _, c := range commands(s.t) {
+		if c.action != "login" && c.action != "private" && !c.optional && s.t.Step() >= c.step && s.t.Offers(c.action, c.args...) {
+			s.ask(p, c)
+			p.Send(c.answer)
+		}
+	}
+}
+
+func (s *loginSurvey) overlook(habit string) {
+	if !s.isClient {
+		s.t.Fail(conform.WrongLine, "at least one command of the protocol", "it sends none")
+	}
+	s.t.Overlook(conform.Habit{Says: habit})
 }
 
 func loginRefused(t *conform.ClientT) {

@@ -273,16 +273,6 @@ func asksSomehow(t *conform.ClientT, p *conform.Peer, action string, args ...str
 	return command
 }
 
-// asksItself is asksSomehow, but the number of a choice is no command. A program like nc only passes it on.
-// It reports whether the command was right, apart from its case, its encoding and additions.
-func asksItself(t *conform.ClientT, p *conform.Peer, c command) (right bool) {
-	line := strings.TrimSpace(asksSomehow(t, p, c.action, c.args...))
-	if line == t.Key(c.action, c.args...) && strings.Trim(line, "0123456789") == "" {
-		t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(line))
-	}
-	return strings.Contains(strings.ToLower(strings.ReplaceAll(line, "\x00", "")), strings.ToLower(c.line))
-}
-
 // user returns the name for logins.
 func user(t *conform.ClientT) string { return t.Name("alice") }
 
