@@ -60,39 +60,27 @@ func TestLineAfterARefusalIsChecked(t *testing.T) {
 	}
 }
 
-// oneVersionConn makes a correct server seem to know only one version of TLS records.
-type oneVersionConn struct{ net.Conn }
+// blindConn makes a correct server seem to miss a browser, if a write has this beginning.
+type blindConn struct {
+	net.Conn
+	missed string
+}
 
-func (c oneVersionConn) Write(p []byte) (int, error) {
-	if len(p) > 2 && bytes.HasPrefix(p, []byte("\x16\x03")) && p[2] != 1 {
+func (c blindConn) Write(p []byte) (int, error) {
+	if bytes.HasPrefix(p, []byte(c.missed)) {
 		p = slices.Concat([]byte("x"), p[1:])
 	}
 	return c.Conn.Write(p)
 }
 
-func TestAnyVersionOfTLSIsRefused(t *testing.T) {
+// A server may know only one version of TLS, or look for HTTP only in its first read.
+func TestEachOpeningOfABrowserIsChecked(t *testing.T) {
 	t.Parallel()
-	r := runAlone(t, "browser-refused", through(parley(t, block), func(c net.Conn) net.Conn { return oneVersionConn{c} }))
-	if r.Status != conform.Failed {
-		t.Errorf("%s: %s", r.Status, r.Message)
-	}
-}
-
-// hastyConn makes a correct server seem to look for HTTP only in its first read.
-type hastyConn struct{ net.Conn }
-
-func (c hastyConn) Write(p []byte) (int, error) {
-	if bytes.HasPrefix(p, []byte("TP/1.")) {
-		p = slices.Concat([]byte("x"), p[1:])
-	}
-	return c.Conn.Write(p)
-}
-
-func TestRequestInTwoSegmentsIsRefused(t *testing.T) {
-	t.Parallel()
-	r := runAlone(t, "browser-refused", through(parley(t, block), func(c net.Conn) net.Conn { return hastyConn{c} }))
-	if r.Status != conform.Failed {
-		t.Errorf("%s: %s", r.Status, r.Message)
+	for _, missed := range []string{"\x16\x03\x03", "TP/1."} {
+		r := runAlone(t, "browser-refused", through(parley(t, block), func(c net.Conn) net.Conn { return blindConn{c, missed} }))
+		if r.Status != conform.Failed {
+			t.Errorf("%q: %s: %s", missed, r.Status, r.Message)
+		}
 	}
 }
 
