@@ -21,6 +21,7 @@ type cable struct {
 	running  sync.WaitGroup
 	frozen   sync.RWMutex // while it is locked, nothing passes
 	losing   atomic.Bool  // the next entry from a stream does not arrive
+	curt     atomic.Bool  // requests to delete a consumer get no answer
 
 	mu    sync.Mutex // guards all below
 	whole bool
@@ -81,8 +82,14 @@ func (e plug) Write(b []byte) (int, error) {
 	if at := streamEntry.FindSubmatchIndex(b); at != nil && e.of.losing.Swap(false) {
 		copy(b[at[2]:at[3]], "00000") // the library drops what is for an unknown subscription
 	}
+	if at := deletion.FindIndex(b); at != nil && e.of.curt.Load() {
+		b[at[1]-1] = 'x'
+	}
 	return e.Writer.Write(b)
 }
+
+// deletion finds a request to delete a consumer, up to the first byte of the subject for its answer.
+var deletion = regexp.MustCompile(`PUB \$JS\.API\.CONSUMER\.DELETE\S+ .`)
 
 // streamEntry finds the number of the subscription to which NATS sends an entry.
 var streamEntry = regexp.MustCompile(`MSG \S+ (\d+) \$JS\.ACK\.`)

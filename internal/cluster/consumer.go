@@ -175,9 +175,17 @@ func (n *remote) Read(ctx context.Context, from uint64, count int) ([]Entry, err
 	done := make(chan error, 1)
 	go func() {
 		defer n.reading.Release(1)
-		var err error
-		found, err = n.read(ctx, from, count)
+		// NATS limits the number of consumers, so a cancelled read must not leave one behind. These two
+		// requests still have the library's timeout.
+		whole := context.WithoutCancel(ctx)
+		consumer, err := n.consume(whole, Messages, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
+		if err != nil {
+			done <- err
+			return
+		}
+		found, err = n.read(ctx, consumer, count)
 		done <- err
+		_ = n.streams[Messages].DeleteConsumer(whole, consumer.CachedInfo().Name) // else it is deleted when it is unused
 	}()
 	select {
 	case err := <-done:
@@ -187,24 +195,16 @@ func (n *remote) Read(ctx context.Context, from uint64, count int) ([]Entry, err
 	}
 }
 
-func (n *remote) read(ctx context.Context, from uint64, count int) (found []Entry, err error) {
-	// NATS limits the number of consumers, so a cancelled read must not leave one behind. These two
-	// requests still have the library's timeout.
-	whole := context.WithoutCancel(ctx)
-	consumer, err := n.consume(whole, Messages, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
-	if err != nil {
-		return nil, err
-	}
-	info := consumer.CachedInfo()
-	defer func() { _ = n.streams[Messages].DeleteConsumer(whole, info.Name) }() // else it is deleted when it is unused
-	if info.NumPending == 0 {
+func (n *remote) read(ctx context.Context, from jetstream.Consumer, count int) (found []Entry, err error) {
+	pending := from.CachedInfo().NumPending
+	if pending == 0 {
 		return nil, nil
 	}
 	add := func(m jetstream.Msg, meta *jetstream.MsgMetadata) error {
 		found = append(found, n.entry(Messages, m, meta))
 		return nil
 	}
-	err = pull(consumer, int(min(info.NumPending, uint64(count))), readBytes, complete(add), jetstream.FetchContext(ctx))
+	err = pull(from, int(min(pending, uint64(count))), readBytes, complete(add), jetstream.FetchContext(ctx))
 	if err == nil && len(found) == 0 {
 		return nil, errMissing
 	}

@@ -17,14 +17,8 @@ type archive struct{ room *Room }
 // errLagging makes a request be repeated, or messages would be missing without a gap.
 var errLagging = errors.New("a replica that is behind has answered")
 
-// oneRead is how many blocks are read in one go at most.
-const oneRead = 128
-
-// blocksFor returns how many blocks to read for n messages. The block of the given ID may have
-// none of them.
-func (a archive) blocksFor(n int) uint64 {
-	return uint64(min(n+1, oneRead, a.room.opts.ahead(Messages)))
-}
+// firstRead is how many blocks a search reads at most while it does not know their size.
+const firstRead = 128
 
 // open begins to read. While the node is partitioned, the error is [history.ErrUnreachable].
 func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
@@ -48,7 +42,7 @@ func (a archive) open(ctx context.Context) (*past, context.CancelFunc, error) {
 			r.first = max(r.first, idOf(r.base, has.First))
 		}
 	})
-	return &past{ctx: ctx, link: l, has: has, fit: oneRead}, func() { stop(); cancel() }, err
+	return &past{ctx: ctx, link: l, has: has, fit: firstRead}, func() { stop(); cancel() }, err
 }
 
 // past is one search in the log of messages.
@@ -111,7 +105,8 @@ func fitting(entries []Entry) uint64 {
 	return uint64(max(1, readBytes*7/8*len(entries)/size))
 }
 
-// Before returns the newest n messages with IDs smaller than id.
+// Before returns the newest n messages with IDs smaller than id. They may take n+1 blocks, because
+// the block of id may have none of them.
 func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message, error) {
 	var first int64
 	if a.room.opts.Do(func() { first = a.room.first }); id <= first {
@@ -125,7 +120,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 	var newer []history.Message
 	var floor uint64 // no read begins below it before the blocks above it are read
 	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
-		from, size := max(p.has.First, to-min(to, a.blocksFor(n), p.fit)+1), p.size
+		from, size := max(p.has.First, to-min(to, uint64(n+1), p.fit)+1), p.size
 		if to >= floor {
 			from = max(from, floor)
 		}
@@ -151,7 +146,7 @@ func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message,
 		return nil, err
 	}
 	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < proto.MaxBlock; {
-		if from, err = p.read(from, min(from+a.blocksFor(n)-1, p.has.Last), id, math.MaxInt64); err != nil {
+		if from, err = p.read(from, min(from+uint64(n), p.has.Last), id, math.MaxInt64); err != nil {
 			return nil, err
 		}
 	}

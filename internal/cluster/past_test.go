@@ -48,6 +48,55 @@ func TestCancelledReadWaitsForNothing(t *testing.T) {
 	}
 }
 
+// A query holds one of few places. So it must not spend a round trip on cleaning up.
+func TestReadDoesNotWaitForItsCleanup(t *testing.T) {
+	wire := newCable(t, startNATS(t, t.TempDir(), 0))
+	one := open(t, nil, cluster.Options{URLs: wire.url()})
+	join(t, one).says("hello")
+	wire.curt.Store(true)
+	eventually(t, "a read ends before the library gives up on the deletion", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		entries, err := one.ReadMessages(ctx, 1)
+		return err == nil && len(entries) == 1
+	})
+}
+
+// Each read costs round trips, so short messages come in few reads.
+func TestPageOfShortMessagesTakesFewReads(t *testing.T) {
+	nats, reads := startNATS(t, t.TempDir(), 0), new(atomic.Int64)
+	opts := cluster.Options{URLs: nats.ClientURL(), Name: "test", Replicas: 1, Remember: 1}
+	opts.Dial = func(ctx context.Context, firstID int64) (cluster.NATS, error) {
+		conn, err := cluster.Dial(ctx, &opts, firstID)
+		return counting{conn, reads}, err
+	}
+	one := open(t, nats, opts)
+	a := join(t, one)
+	for range 600 {
+		a.says("hello")
+	}
+	for _, page := range []proto.Page{{N: 1000}, {Range: proto.Since, ID: 1, N: 1000}} {
+		reads.Store(0)
+		if got := history(t, one, page); !strings.HasPrefix(got, "history 600") || reads.Load() > 2 {
+			t.Errorf("%+v: %d reads for %.20q", page, reads.Load(), got)
+		}
+	}
+}
+
+// counting is NATS that counts its successful reads.
+type counting struct {
+	cluster.NATS
+	reads *atomic.Int64
+}
+
+func (n counting) Read(ctx context.Context, from uint64, count int) ([]cluster.Entry, error) {
+	entries, err := n.NATS.Read(ctx, from, count)
+	if err == nil {
+		n.reads.Add(1)
+	}
+	return entries, err
+}
+
 // A query reads little more than its answer, because answers to senders wait behind that.
 func TestPageReadsLittle(t *testing.T) {
 	const size, more = 16_000, 30
