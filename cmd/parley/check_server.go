@@ -74,7 +74,7 @@ func cutCommand(cmd *cobra.Command, args []string) (addresses, command []string,
 		addresses, command = args[:at], args[at:]
 	}
 	for _, address := range addresses {
-		if _, port, err := net.SplitHostPort(address); address == "" || err == nil && port == "" {
+		if _, port, err := net.SplitHostPort(address); strings.Trim(address, "[]") == "" || err == nil && port == "" {
 			return nil, nil, usagef("the address or its port is empty; write HOST:PORT, or leave it out")
 		}
 	}
