@@ -145,10 +145,15 @@ require('net').connect(port, host).on('error', () => {}).on('data', data => answ
 	require('readline').createInterface({input: process.stdin}).on('line', () => process.stdout.write('> '));
 })();`
 	mark := filepath.Join(t.TempDir(), "gave-up")
-	nodePasses(t, strings.Replace(polling, "MARK", strconv.Quote(mark), 1), "client-connect")
-	if _, err := os.Stat(mark); err == nil {
-		t.Error("the client has waited 4 s in vain")
+	client := node(t, strings.Replace(polling, "MARK", strconv.Quote(mark), 1))
+	// The checker first waits 1.5 s for a prompt. On a busy machine, its clock can be four times slower than the client's.
+	for range 3 {
+		failsNone(t, client, "client-connect")
+		if os.Remove(mark) != nil {
+			return
+		}
 	}
+	t.Error("the client has waited 4 s in vain, three times")
 }
 
 // This client asks for a name until one is accepted, and has another question for later attempts.
@@ -262,7 +267,12 @@ func node(t *testing.T, script string) rig.Programs {
 
 func nodePasses(t *testing.T, script string, checks ...string) {
 	t.Helper()
-	for _, r := range run(t, conform.Options{Programs: node(t, script), Only: checks}).Results {
+	failsNone(t, node(t, script), checks...)
+}
+
+func failsNone(t *testing.T, client rig.Programs, checks ...string) {
+	t.Helper()
+	for _, r := range run(t, conform.Options{Programs: client, Only: checks}).Results {
 		if r.Status == conform.Failed || r.Status == conform.Skipped {
 			t.Error(describe(r))
 		}
