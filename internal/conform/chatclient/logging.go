@@ -88,14 +88,17 @@ func login(t *conform.ClientT) {
 
 // surveyLogin looks whether the other checks can continue after a wrong login, or without one.
 func surveyLogin(t *conform.ClientT) {
-	s := loginSurvey{t: t, isClient: !t.Overlooks(syncID) && !isAsync(t)}
+	s, syncs := loginSurvey{t: t}, !t.Overlooks(syncID) && !isAsync(t)
 	for _, first := range []string{"loginok", "loginerr " + taken} { // a program may log in only once
 		p := connected(t)
 		if t.Manages(func() {
-			for _, answer := range []string{first, "loginok"} { // the second login shows that the program has read the answer
-				s.ask(p, commands(t)[0])
-				reply(t, p, answer)
+			// Half of the command is enough after a right sync, or if the step has no other command.
+			if s.ask(p, commands(t)[0]) > 0 && (syncs || t.Step() == stepLogin) {
+				s.isClient = true
 			}
+			reply(t, p, first)
+			s.ask(p, commands(t)[0]) // this shows that the program has read the answer
+			reply(t, p, "loginok")
 		}) {
 			if !s.isClient {
 				t.Manages(func() { s.askForOthers(p) })
@@ -104,6 +107,7 @@ func surveyLogin(t *conform.ClientT) {
 			return
 		}
 	}
+	s.isClient = s.isClient || syncs
 	s.askForOthers(connected(t))
 	t.Learn(withoutLogin)
 	s.overlook("the missing login")
@@ -113,16 +117,24 @@ func surveyLogin(t *conform.ClientT) {
 // nc would earn points by printing all that arrives.
 type loginSurvey struct {
 	t        *conform.ClientT
-	isClient bool // a command was right, apart from its case, its encoding and additions
+	isClient bool // a line had all words of its command, apart from their case and their encoding
 }
 
-// ask is [asksSomehow], but the number of a choice is no command.
-func (s *loginSurvey) ask(p *conform.Peer, c command) {
+// ask is [asksSomehow], but the number of a choice is no command. It returns how many words of the
+// command the line has.
+func (s *loginSurvey) ask(p *conform.Peer, c command) (right int) {
 	line := strings.TrimSpace(asksSomehow(s.t, p, c.action, c.args...))
 	if line == s.t.Key(c.action, c.args...) && strings.Trim(line, "0123456789") == "" {
 		s.t.Fail(conform.WrongLine, "a command", "it sends its user's choice %s", conform.Quote(line))
 	}
-	s.isClient = s.isClient || strings.Contains(strings.ToLower(strings.ReplaceAll(line, "\x00", "")), strings.ToLower(c.line))
+	line, words := strings.ToLower(strings.ReplaceAll(line, "\x00", "")), strings.Fields(strings.ToLower(c.line))
+	for _, word := range words {
+		if strings.Contains(line, word) {
+			right++
+		}
+	}
+	s.isClient = s.isClient || right == len(words)
+	return right
 }
 
 // askForOthers makes the program send the commands that need no login.

@@ -1,6 +1,7 @@
 package chatclient_test
 
 import (
+	"fmt"
 	"os/exec"
 	"testing"
 
@@ -85,7 +86,7 @@ input("> ")
 }
 
 // A program like nc has no command at all, so that is no mistake in one. It earned 44 of 78 points.
-// A client with another command may get its login wrong in any way.
+// A client with another command may get its login wrong in any way, and any client in a small way.
 func TestRelayIsNoClient(t *testing.T) {
 	t.Parallel()
 	const program = `
@@ -97,20 +98,37 @@ def send(line):
         server.sendall(line.encode() + b"\n")
 def other(choice):
     return "msg " + input("text: ") if choice == "4" else "dance"
+send(sys.argv[4])
 while True:
     line = input("> ")
     send(eval(sys.argv[3]))
 `
-	for sends, isClient := range map[string]bool{
-		`line`: false, `"msg " + line`: false, `"login"`: false, `line.isdigit() and line`: false,
-		`input("name: ") and "login 3" if line == "3" else other(line)`:    true,
-		`send("login") or input("name: ") if line == "3" else other(line)`: true,
+	const loginStep = 5
+	for _, test := range []struct {
+		first, sends string
+		step         int
+		isClient     bool
+	}{
+		{sends: `line`},
+		{sends: `line`, step: loginStep},
+		{sends: `line`, first: "sync"},
+		{sends: `"msg " + line`},
+		{sends: `"login"`},
+		{sends: `line.isdigit() and line`},
+		{sends: `input("name: ") and "login 3" if line == "3" else other(line)`, isClient: true},
+		{sends: `send("login") or input("name: ") if line == "3" else other(line)`, isClient: true},
+		{sends: `line == "3" and "login:" + input("name: ")`, isClient: true},
+		{sends: `line == "3" and input("name: ")`, step: loginStep, isClient: true},
+		{sends: `line == "3" and input("name: ")`, first: "sync", isClient: true},
 	} {
-		t.Run(sends, func(t *testing.T) {
+		t.Run(fmt.Sprint(test), func(t *testing.T) {
 			t.Parallel()
-			opts := conform.Options{Programs: started(t, "python3", "-c", program, "{host}", "{port}", sends), Only: []string{"client-login-refused"}}
+			opts := conform.Options{
+				Programs: started(t, "python3", "-c", program, "{host}", "{port}", test.sends, test.first),
+				Only:     []string{"client-login-refused"}, Step: test.step,
+			}
 			for _, r := range run(t, opts).Results {
-				if r.Check.ID == opts.Only[0] && (r.Status == conform.Passed) != isClient {
+				if r.Check.ID == opts.Only[0] && (r.Status == conform.Passed) != test.isClient {
 					t.Error(describe(r))
 				}
 			}
