@@ -16,6 +16,9 @@ const probeTime = time.Second / 2
 // cancelled. Otherwise its disk stalls.
 const stallTime = 100 * time.Millisecond
 
+// shortRate is how many bytes per second one place answers while memory is short.
+const shortRate = 10 << 20
+
 // query is one query of the history. It waits for its turn, so that members who ask a
 // lot do not delay others. It can be cancelled.
 type query struct {
@@ -69,11 +72,28 @@ func (l *query) find(a session.Ask) {
 		}
 		m.out.Post(func() {
 			isAwaited := m.query == l
+			l.done = nil // the turn ends below
 			if l.end(); isAwaited {
 				m.replied(r)
 			}
+			m.pace(len(r.Lines), done)
 		})
 	})
+}
+
+// pace calls done to end the turn of an answer. While memory is short, it first gives the answer
+// time to be sent. Otherwise a crowd's answers would pile up, and fast readers be disconnected (P-74).
+func (m *Member) pace(size int, done func()) {
+	switch {
+	case done == nil:
+	case m.IsMemoryShort():
+		m.out.Go(func() {
+			time.Sleep(time.Duration(size) * time.Second / shortRate)
+			done()
+		})
+	default:
+		done()
+	}
 }
 
 // Probe is [session.Life.Probe]. During a query there is nothing to send, so Probe limits its time.

@@ -253,3 +253,32 @@ func TestStalledRead(t *testing.T) {
 		}
 	}
 }
+
+// long has one long page.
+type long struct{ past }
+
+func (*long) Page(context.Context, []byte, proto.Page, int64) ([]byte, error) {
+	return bytes.Repeat([]byte("msg a b\n"), 1<<17), nil
+}
+
+// If a crowd got its pages faster than the server sends them, fast readers would be disconnected.
+//
+// Rules: P-74
+func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
+	for limit, want := range map[int]time.Duration{100 << 20: 0, 3 << 19: 100 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			var steps []func()
+			later := func(f func()) { steps = append(steps, f) }
+			p, m, began := new(long), new(room.Member), time.Now()
+			opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(limit, nil)}
+			m.Join(room.NewAlone(room.Outside{Now: time.Now, Post: later, Go: later}, p), conn{}, opts, new(session.Stats))
+			m.Receive(began, []byte("history\n"))
+			for ; len(steps) > 0; steps = steps[1:] {
+				steps[0]()
+			}
+			if took := time.Since(began); took != want || p.turns != 0 {
+				t.Errorf("a limit of %d bytes: %d turns after %v, want none after %v", limit, p.turns, took, want)
+			}
+		})
+	}
+}

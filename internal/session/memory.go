@@ -89,6 +89,12 @@ func (m *Memory) unshare(lines []byte) {
 	}
 }
 
+// IsMemoryShort reports whether all sessions together hold more than half of their limit.
+func (l *Life) IsMemoryShort() bool {
+	m := l.limits.Memory
+	return m != nil && m.held > m.limit/2
+}
+
 // account reports the memory held for this peer to Memory.
 func (l *Life) account() {
 	inbox, waiting := l.alone()
