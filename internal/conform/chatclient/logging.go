@@ -100,15 +100,21 @@ func surveyLogin(t *conform.ClientT) {
 			s.ask(p, commands(t)[0]) // this shows that the program has read the answer
 			reply(t, p, "loginok")
 		}) {
-			if !s.isClient {
-				t.Manages(func() { s.askForOthers(p) })
+			for _, c := range withoutName(t) {
+				if !s.isClient {
+					t.Manages(func() { s.ask(p, c); p.Send(c.answer) }) // the program may lack this one
+				}
 			}
 			s.overlook("the wrong login")
 			return
 		}
 	}
 	s.isClient = s.isClient || syncs
-	s.askForOthers(connected(t))
+	p := connected(t)
+	for _, c := range withoutName(t) {
+		s.ask(p, c)
+		p.Send(c.answer)
+	}
 	t.Learn(withoutLogin)
 	s.overlook("the missing login")
 }
@@ -137,21 +143,18 @@ func (s *loginSurvey) ask(p *conform.Peer, c command) (right int) {
 	return right
 }
 
-// askForOthers makes the program send the commands that need no login.
-func (s *loginSurvey) askForOthers(p *conform.Peer) {
-	for _, c := range commands(s.t) {
-		if c.action != "login" && c.action != "private" && !c.optional && s.t.Step() >= c.step && s.t.Offers(c.action, c.args...) {
-			s.ask(p, c)
-			p.Send(c.answer)
-		}
-	}
-}
-
 func (s *loginSurvey) overlook(habit string) {
 	if !s.isClient {
 		s.t.Fail(conform.WrongLine, "at least one command of the protocol", "it sends none")
 	}
 	s.t.Overlook(conform.Habit{Says: habit})
+}
+
+// withoutName returns the program's commands that need no login.
+func withoutName(t *conform.ClientT) []command {
+	return slices.DeleteFunc(commands(t), func(c command) bool {
+		return c.action == "login" || c.action == "private" || c.optional || t.Step() < c.step || !t.Offers(c.action, c.args...)
+	})
 }
 
 func loginRefused(t *conform.ClientT) {

@@ -117,6 +117,7 @@ while True:
 		{sends: `line.isdigit() and line`},
 		{sends: `input("name: ") and "login 3" if line == "3" else other(line)`, isClient: true},
 		{sends: `send("login") or input("name: ") if line == "3" else other(line)`, isClient: true},
+		{sends: `input("name: ") if line == "3" else line == "6" and "inbox"`, isClient: true},
 		{sends: `line == "3" and "login:" + input("name: ")`, isClient: true},
 		{sends: `line == "3" and input("name: ")`, step: loginStep, isClient: true},
 		{sends: `line == "3" and input("name: ")`, first: "sync", isClient: true},
