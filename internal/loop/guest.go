@@ -123,6 +123,9 @@ func (g *guest) wrote(out []byte, err error) {
 		g.conn.writable = true
 		g.conn.sent([][]byte{out}, len(out))
 		peer.Wrote(now, len(out))
+		if peer.Queued() > sweepSize { // a long answer must not wait a sweep for each write
+			g.loop.spoke = append(g.loop.spoke, &g.conn)
+		}
 	}
 	g.conn.Touch()
 }

@@ -110,7 +110,7 @@ type Loop struct {
 	timers timers
 	ready  []*Conn // may have input
 	ending []*Conn // have an EOF or a reset, and an event or a turn in this round
-	spoke  []*Conn // were read from, answered or refused in this round
+	spoke  []*Conn // were read from, answered or refused in this round, or have much left to write
 	turns  int     // how often a connection was read from
 	input  int     // bytes that took effect in this round
 	visits int     // calls of Touch since the reading of this round began

@@ -99,6 +99,29 @@ func TestEndOfAGuest(t *testing.T) {
 	}
 }
 
+// reader is a peer that takes its output.
+type reader struct {
+	speaker
+	queued int
+}
+
+func (*reader) Dropped() bool        { return false }
+func (*reader) Wrote(time.Time, int) {}
+func (p *reader) Queued() int        { return p.queued }
+
+// A sweep of thousands takes long. With one write in each, a long answer would need seconds.
+//
+// Rules: P-74
+func TestLongOutputOfAGuestPassesTheSweep(t *testing.T) {
+	for queued, want := range map[int]int{100: 0, 1 << 20: 1} {
+		g := &guest{loop: new(Loop)}
+		g.conn = Conn{loop: g.loop, peer: &reader{queued: queued}, link: g}
+		if g.wrote(nil, nil); len(g.loop.spoke) != want {
+			t.Errorf("with %d bytes left, %d connections pass", queued, len(g.loop.spoke))
+		}
+	}
+}
+
 // A closed connection does not wait for its turn to be read, and no listener waits for that turn.
 //
 // Rules: P-74
