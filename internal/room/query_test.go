@@ -265,7 +265,7 @@ func (*long) Page(context.Context, []byte, proto.Page, int64) ([]byte, error) {
 //
 // Rules: P-74
 func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
-	for limit, want := range map[int]time.Duration{100 << 20: 0, 3 << 19: 100 * time.Millisecond} {
+	for limit, want := range map[int]time.Duration{100 << 20: 0, 3 << 20: 100 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			var steps []func()
 			later := func(f func()) { steps = append(steps, f) }

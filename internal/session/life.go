@@ -78,9 +78,10 @@ type Life struct {
 	answers   []byte // gathered answers that are not in the outbox yet
 	aside     int    // bytes of memory in an inbox
 	question  int    // bytes of text in the request that Asking waits for
-	reported  int    // bytes reported to Memory
 	delivered int    // bytes of all messages so far
 	spoken    int    // see Spoken
+
+	reported, reportedInbox int // bytes reported to Memory, and how many of them are in the inbox
 
 	wrote time.Time // when the peer last took output; zero if nothing can be sent
 	// When the peer last sent a byte (P-70). After a failure, in Lingering, or while

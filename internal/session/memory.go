@@ -15,9 +15,10 @@ type Memory struct {
 	limit int
 	full  func()
 
-	held   int
-	asked  bool               // full was called, and Relieve will follow
-	shared map[*byte]*sharing // by [arrayOf]
+	held    int
+	inboxes int                // the part of held that is in inboxes
+	asked   bool               // full was called, and Relieve will follow
+	shared  map[*byte]*sharing // by [arrayOf]
 }
 
 // sharing is an array that counts once, however many entries of outboxes hold it.
@@ -89,18 +90,21 @@ func (m *Memory) unshare(lines []byte) {
 	}
 }
 
-// IsMemoryShort reports whether all sessions together hold more than half of their limit.
+// IsMemoryShort reports whether a quarter of the limit waits for peers, in all sessions together. Inboxes
+// do not count: they stay full, and [Memory.Relieve] leaves almost half of the limit to the rest.
 func (l *Life) IsMemoryShort() bool {
 	m := l.limits.Memory
-	return m != nil && m.held > m.limit/2
+	return m != nil && m.held-m.inboxes > m.limit/4
 }
 
 // account reports the memory held for this peer to Memory.
 func (l *Life) account() {
 	inbox, waiting := l.alone()
-	if held := inbox + waiting + l.sending(); held != l.reported {
-		l.limits.Memory.add(held - l.reported)
-		l.reported = held
+	held := inbox + waiting + l.sending()
+	if m := l.limits.Memory; m != nil && (held != l.reported || inbox != l.reportedInbox) {
+		m.inboxes += inbox - l.reportedInbox
+		m.add(held - l.reported)
+		l.reported, l.reportedInbox = held, inbox
 	}
 }
 
