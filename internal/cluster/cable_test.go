@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -83,7 +84,7 @@ func (e plug) Write(b []byte) (int, error) {
 		copy(b[at[2]:at[3]], "00000") // the library drops what is for an unknown subscription
 	}
 	if at := deletion.FindIndex(b); at != nil && e.of.curt.Load() {
-		b[at[1]-1] = 'x'
+		b = slices.Concat(b[:at[1]-1], []byte("x"), b[at[1]:])
 	}
 	return e.Writer.Write(b)
 }

@@ -87,10 +87,7 @@ func (m *Member) pace(size int, done func()) {
 	switch {
 	case done == nil:
 	case m.IsMemoryShort():
-		m.out.Go(func() {
-			time.Sleep(time.Duration(size) * time.Second / shortRate)
-			done()
-		})
+		m.out.After(time.Duration(size)*time.Second/shortRate, done)
 	default:
 		done()
 	}

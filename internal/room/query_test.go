@@ -266,19 +266,19 @@ func (*long) Page(context.Context, []byte, proto.Page, int64) ([]byte, error) {
 // Rules: P-74
 func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
 	for limit, want := range map[int]time.Duration{100 << 20: 0, 3 << 20: 100 * time.Millisecond} {
-		synctest.Test(t, func(t *testing.T) {
-			var steps []func()
-			later := func(f func()) { steps = append(steps, f) }
-			p, m, began := new(long), new(room.Member), time.Now()
-			opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(limit, nil)}
-			m.Join(room.NewAlone(room.Outside{Now: time.Now, Post: later, Go: later}, p), conn{}, opts, new(session.Stats))
-			m.Receive(began, []byte("history\n"))
-			for ; len(steps) > 0; steps = steps[1:] {
-				steps[0]()
-			}
-			if took := time.Since(began); took != want || p.turns != 0 {
-				t.Errorf("a limit of %d bytes: %d turns after %v, want none after %v", limit, p.turns, took, want)
-			}
-		})
+		var steps []func()
+		var took time.Duration
+		later := func(f func()) { steps = append(steps, f) }
+		out := room.Outside{Now: time.Now, Post: later, Go: later, After: func(d time.Duration, f func()) { took += d; f() }}
+		opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(limit, nil)}
+		p, m := new(long), new(room.Member)
+		m.Join(room.NewAlone(out, p), conn{}, opts, new(session.Stats))
+		m.Receive(time.Now(), []byte("history\n"))
+		for ; len(steps) > 0; steps = steps[1:] {
+			steps[0]()
+		}
+		if took != want || p.turns != 0 {
+			t.Errorf("a limit of %d bytes: %d turns after %v, want none after %v", limit, p.turns, took, want)
+		}
 	}
 }

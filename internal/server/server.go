@@ -165,7 +165,7 @@ func (s *Server) startLoop(silence time.Duration, held int) (err error) {
 	if s.loop, err = loop.New(silence); err != nil {
 		return err
 	}
-	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go}
+	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go, After: func(d time.Duration, f func()) { time.AfterFunc(d, f) }}
 	s.sessions.Memory = session.NewMemory(held, func() { s.loop.Post(s.relieve) })
 	s.sessions.Spool = new(hub.Spool)
 	s.sessions.Congestion = &session.Congestion{Sessions: s.chatSessions, Blocks: s.logCongestion}

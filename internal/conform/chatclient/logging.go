@@ -91,23 +91,16 @@ func surveyLogin(t *conform.ClientT) {
 	s, syncs := loginSurvey{t: t}, !t.Overlooks(syncID) && !isAsync(t)
 	for _, first := range []string{"loginok", "loginerr " + taken} { // a program may log in only once
 		p := connected(t)
-		if t.Manages(func() {
-			// Half of the command is enough after a right sync, or if the step has no other command.
-			if s.ask(p, commands(t)[0]) > 0 && (syncs || t.Step() == stepLogin) {
-				s.isClient = true
-			}
-			reply(t, p, first)
-			s.ask(p, commands(t)[0]) // this shows that the program has read the answer
-			reply(t, p, "loginok")
-		}) {
-			for _, c := range withoutName(t) {
-				if !s.isClient {
-					t.Manages(func() { s.ask(p, c); p.Send(c.answer) }) // the program may lack this one
-				}
-			}
-			s.overlook("the wrong login")
-			return
+		if !t.Manages(func() { s.logInTwice(p, first, syncs) }) {
+			continue
 		}
+		for _, c := range withoutName(t) {
+			if !s.isClient {
+				t.Manages(func() { s.ask(p, c); p.Send(c.answer) }) // the program may lack this one
+			}
+		}
+		s.overlook("the wrong login")
+		return
 	}
 	s.isClient = s.isClient || syncs
 	p := connected(t)
@@ -124,6 +117,17 @@ func surveyLogin(t *conform.ClientT) {
 type loginSurvey struct {
 	t        *conform.ClientT
 	isClient bool // a line had all words of its command, apart from their case and their encoding
+}
+
+// logInTwice gives the first login this answer. The second one shows that the program has read it.
+func (s *loginSurvey) logInTwice(p *conform.Peer, answer string, syncs bool) {
+	// Half of the command is enough after a right sync, or if the step has no other command.
+	if s.ask(p, commands(s.t)[0]) > 0 && (syncs || s.t.Step() == stepLogin) {
+		s.isClient = true
+	}
+	reply(s.t, p, answer)
+	s.ask(p, commands(s.t)[0])
+	reply(s.t, p, "loginok")
 }
 
 // ask is [asksSomehow], but the number of a choice is no command. It returns how many words of the
