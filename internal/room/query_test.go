@@ -265,7 +265,7 @@ func (*long) Page(context.Context, []byte, proto.Page, int64) ([]byte, error) {
 //
 // Rules: P-74
 func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
-	for limit, want := range map[int]time.Duration{100 << 20: 0, 3 << 20: 100 * time.Millisecond} {
+	for limit, want := range map[int]time.Duration{1300 << 10: 0, 1100 << 10: 100 * time.Millisecond} {
 		var steps []func()
 		var took time.Duration
 		later := func(f func()) { steps = append(steps, f) }

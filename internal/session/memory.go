@@ -90,11 +90,11 @@ func (m *Memory) unshare(lines []byte) {
 	}
 }
 
-// IsMemoryShort reports whether a quarter of the limit waits for peers, in all sessions together. Inboxes
-// do not count: they stay full, and [Memory.Relieve] leaves almost half of the limit to the rest.
+// IsMemoryShort reports whether little more output would make [Memory.Relieve] disconnect somebody.
+// Inboxes count only up to their half, because they lose the rest first.
 func (l *Life) IsMemoryShort() bool {
 	m := l.limits.Memory
-	return m != nil && m.held-m.inboxes > m.limit/4
+	return m != nil && m.held-max(m.inboxes-m.limit/2, 0) > m.limit-m.limit/8
 }
 
 // account reports the memory held for this peer to Memory.
