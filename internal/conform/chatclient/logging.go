@@ -91,23 +91,14 @@ func surveyLogin(t *conform.ClientT) {
 	s, syncs := loginSurvey{t: t}, !t.Overlooks(syncID) && !isAsync(t)
 	for _, first := range []string{"loginok", "loginerr " + taken} { // a program may log in only once
 		p := connected(t)
-		if !t.Manages(func() { s.logInTwice(p, first, syncs) }) {
-			continue
+		if t.Manages(func() { s.logInTwice(p, first, syncs) }) {
+			s.askForOthers(p)
+			s.overlook("the wrong login")
+			return
 		}
-		for _, c := range withoutName(t) {
-			if !s.isClient {
-				t.Manages(func() { s.ask(p, c); p.Send(c.answer) }) // the program may lack this one
-			}
-		}
-		s.overlook("the wrong login")
-		return
 	}
-	s.isClient = s.isClient || syncs
-	p := connected(t)
-	for _, c := range withoutName(t) {
-		s.ask(p, c)
-		p.Send(c.answer)
-	}
+	s.isClient = syncs && t.Step() == stepLogin // otherwise a command must work without a login
+	s.askForOthers(connected(t))
 	t.Learn(withoutLogin)
 	s.overlook("the missing login")
 }
@@ -147,18 +138,20 @@ func (s *loginSurvey) ask(p *conform.Peer, c command) (right int) {
 	return right
 }
 
+// askForOthers tries the commands that need no login, until one is right. The program may lack some.
+func (s *loginSurvey) askForOthers(p *conform.Peer) {
+	for _, c := range commands(s.t) {
+		if !s.isClient && c.action != "login" && c.action != "private" && !c.optional && s.t.Step() >= c.step && s.t.Offers(c.action, c.args...) {
+			s.t.Manages(func() { s.ask(p, c); p.Send(c.answer) })
+		}
+	}
+}
+
 func (s *loginSurvey) overlook(habit string) {
 	if !s.isClient {
 		s.t.Fail(conform.WrongLine, "at least one command of the protocol", "it sends none")
 	}
 	s.t.Overlook(conform.Habit{Says: habit})
-}
-
-// withoutName returns the program's commands that need no login.
-func withoutName(t *conform.ClientT) []command {
-	return slices.DeleteFunc(commands(t), func(c command) bool {
-		return c.action == "login" || c.action == "private" || c.optional || t.Step() < c.step || !t.Offers(c.action, c.args...)
-	})
 }
 
 func loginRefused(t *conform.ClientT) {

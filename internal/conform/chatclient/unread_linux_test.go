@@ -1,6 +1,7 @@
 package chatclient_test
 
 import (
+	"cmp"
 	"fmt"
 	"os/exec"
 	"testing"
@@ -106,6 +107,7 @@ while True:
 	const loginStep = 5
 	for _, test := range []struct {
 		first, sends string
+		check        string
 		step         int
 		isClient     bool
 	}{
@@ -118,6 +120,7 @@ while True:
 		{sends: `input("name: ") and "login 3" if line == "3" else other(line)`, isClient: true},
 		{sends: `send("login") or input("name: ") if line == "3" else other(line)`, isClient: true},
 		{sends: `input("name: ") if line == "3" else line == "6" and "inbox"`, isClient: true},
+		{sends: `line == "6" and "inbox"`, check: "client-inbox", isClient: true},
 		{sends: `line == "3" and "login:" + input("name: ")`, isClient: true},
 		{sends: `line == "3" and input("name: ")`, step: loginStep, isClient: true},
 		{sends: `line == "3" and input("name: ")`, first: "sync", isClient: true},
@@ -126,7 +129,7 @@ while True:
 			t.Parallel()
 			opts := conform.Options{
 				Programs: started(t, "python3", "-c", program, "{host}", "{port}", test.sends, test.first),
-				Only:     []string{"client-login-refused"}, Step: test.step,
+				Only:     []string{cmp.Or(test.check, "client-login-refused")}, Step: test.step,
 			}
 			for _, r := range run(t, opts).Results {
 				if r.Check.ID == opts.Only[0] && (r.Status == conform.Passed) != test.isClient {
