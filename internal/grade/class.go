@@ -91,6 +91,8 @@ func (g *Grade) Remark() string {
 	}
 	notes := slices.Clone(g.Incidents)
 	switch {
+	case g.Problem != "" && g.died != "": // the restarts may have taken the time
+		notes = append(notes, g.Problem, g.died)
 	case g.Problem != "":
 		notes = append(notes, g.Problem)
 	case g.died != "" || g.mostlySkipped():

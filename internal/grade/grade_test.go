@@ -106,7 +106,7 @@ func TestClass(t *testing.T) {
 	submit(t, opts.Folder+"/=A1", "project.toml", runs+"build = \"a\\u0000\"", "report.json", "")
 	submit(t, opts.Folder+"/bob", "project.toml", runs+"key = 'keys.toml'", "report.json", report(conform.Failed, "<b>\x1b[31m"))
 	submit(t, opts.Folder+"/carol", "project.toml", runs+"build = 'printf \"no \\033[1;31mcompiler\\033[m\\b\"; exit 3'")
-	submit(t, opts.Folder+"/dave", "project.toml", runs, "report.json", `{"verdict": "none", "broken": "time is up; raise --limit for more"}`)
+	submit(t, opts.Folder+"/dave", "project.toml", runs, "report.json", `{"verdict": "none", "broken": "time is up; raise --limit for more", "died": "it hangs"}`)
 	submit(t, opts.Folder+"/eve")
 	submit(t, opts.Folder+"/frank", "project.toml", "points = 100")
 	submit(t, opts.Folder+"/grace/project.toml")
@@ -127,7 +127,7 @@ maximum     3       3
 alice       3       3
 bob         1       1  project.toml: there is no setting client.key
 carol       -       -  the build failed: exit status 3
-dave        -       -  time is up
+dave        -       -  time is up; it hangs
 eve         -       -  no project.toml in its main folder names a command
 frank       -       -  project.toml: there is no setting points
 grace       -       -  project.toml must be a regular file of at most 4KiB
