@@ -62,7 +62,7 @@ func (r *run) checkAlive(suspects []string) {
 	}
 	r.looking.Lock()
 	defer r.looking.Unlock()
-	if r.isOver() {
+	if r.isOver() || r.keepsHanging() && !r.alone.Load() {
 		return
 	}
 	if r.opts.Server != nil {
@@ -76,6 +76,10 @@ func (r *run) checkAlive(suspects []string) {
 		r.dead = why + aliveBefore(suspects)
 	}
 }
+
+// keepsHanging reports whether a started server has stopped answering three times. From then on, each
+// check runs alone on a fresh one. Together, they would wait for timeouts and probes after each hang.
+func (r *run) keepsHanging() bool { return r.hangs.Load() >= 3 }
 
 // maxSuspects limits the checks that a report names as possible causes of a death.
 const maxSuspects = 4
@@ -108,7 +112,9 @@ func (r *run) checkProgram(suspects []string) {
 	if why == "" || r.ctx.Err() != nil {
 		return
 	}
-	r.host.replace(start)
+	if r.host.replace(start); ending == "" {
+		r.hangs.Add(1)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.died = cmp.Or(r.died, why+aliveBefore(suspects))

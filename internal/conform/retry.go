@@ -29,7 +29,7 @@ func (r *run) retry() {
 	again := &retry{run: r, seen: make(map[string]bool)}
 	r.repeats = retryTime
 	// A repeat that passes may free a hundred checks. One after the other, they would take minutes.
-	canRun := func(c *Check) bool { return r.hindrance(c).Message == "" }
+	canRun := func(c *Check) bool { return !r.keepsHanging() && r.hindrance(c).Message == "" }
 	for held := again.settleBegun(r.checks); slices.ContainsFunc(held, canRun); held = again.settleBegun(held) {
 		r.together(held)
 	}
@@ -92,7 +92,7 @@ func (r *run) repeat(first *Result) Result {
 	if r.opts.Once || r.isOver() || !r.affordsRepeat(first) {
 		return *first
 	}
-	if r.frail { // on the used server, the check would first wait for its timeout
+	if r.frail = r.frail || r.keepsHanging(); r.frail { // on the used server, the check would first wait for its timeout
 		start, _ := r.host.look()
 		r.host.replace(start)
 	}
@@ -129,6 +129,8 @@ func (r *run) repeat(first *Result) Result {
 // affordsRepeat reports whether a repeat is worth its time. If none is left, it adds a remark to a failure.
 func (r *run) affordsRepeat(first *Result) bool {
 	switch {
+	case first.Token == "": // it has not run yet
+		return true
 	case r.repeats > 0 || r.hindrance(first.Check).Message != "": // that repeat ends at once
 		return true
 	case !r.isLate():

@@ -366,3 +366,27 @@ func timeouts(n int) (checks []*conform.Check) {
 	}
 	return checks
 }
+
+// Each hang among parallel checks costs three timeouts, and such a server had no grade after five minutes.
+func TestServerThatKeepsHanging(t *testing.T) {
+	var served, ignored atomic.Int32
+	var program *fakeProgram
+	program = newFake(t, func(conn net.Conn) bool {
+		if start := program.starts.Load(); served.Swap(start) != start { // it serves one client after each start
+			conn.Read(make([]byte, 100))
+			conn.Write([]byte("cmderr command not supported\n"))
+		} else {
+			ignored.Add(1)
+		}
+		io.Copy(io.Discard, conn)
+		return false
+	})
+	var checks []*conform.Check
+	for id := range strings.FieldsSeq("a b c d e f g h i j k l m n o p") {
+		checks = append(checks, check(id, func(t *conform.ServerT) { t.Connect("alice") }))
+	}
+	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program, Timeout: 500 * time.Millisecond, Workers: 1}, checks...)
+	if passed := report.Count(conform.Passed) + report.Count(conform.Remark); passed != len(checks) || int(ignored.Load()) >= len(checks) {
+		t.Errorf("%d of %d checks passed, and %d connections waited in vain", passed, len(checks), ignored.Load())
+	}
+}

@@ -85,6 +85,7 @@ type run struct {
 
 	looking  sync.Mutex   // held while a goroutine checks whether the server is alive
 	answered atomic.Bool  // the server has answered at least once
+	hangs    atomic.Int32 // how often a started server has stopped answering
 	slow     atomic.Bool  // see [ServerT.UpTo]
 	accepted atomic.Int64 // the number of connections that the server has accepted
 	fence    atomic.Pointer[Fence]

@@ -81,6 +81,9 @@ func (r *run) one(c *Check, slots chan struct{}) {
 	attempt := func(c *Check, stream string) Result {
 		slots <- struct{}{}
 		defer func() { <-slots }()
+		if r.keepsHanging() {
+			return Result{Check: c, Status: Skipped, Message: "the server keeps hanging, and no time was left to run this check alone"}
+		}
 		return r.attempt(c, stream)
 	}
 	result := attempt(c, c.ID)
