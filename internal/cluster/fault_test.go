@@ -401,7 +401,7 @@ func TestHistoryOfAllNodes(t *testing.T) {
 			}
 		}
 	}
-	if n := one.Consumers(); n != 2 {
+	if n := forgetful.Consumers(); n != 2 { // this waits for its own reads to clean up
 		t.Errorf("the stream has %d readers, and there are 2 nodes", n)
 	}
 }
