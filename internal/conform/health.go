@@ -78,7 +78,7 @@ func (r *run) checkAlive(suspects []string) {
 }
 
 // keepsHanging reports whether a started server has stopped answering three times. From then on, each
-// check runs alone on a fresh one. Together, they would wait for timeouts and probes after each hang.
+// check runs alone. Together, they would wait for timeouts and probes after each hang.
 func (r *run) keepsHanging() bool { return r.hangs.Load() >= 3 }
 
 // maxSuspects limits the checks that a report names as possible causes of a death.

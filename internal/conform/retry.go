@@ -92,7 +92,7 @@ func (r *run) repeat(first *Result) Result {
 	if r.opts.Once || r.isOver() || !r.affordsRepeat(first) {
 		return *first
 	}
-	if r.frail = r.frail || r.keepsHanging(); r.frail { // on the used server, the check would first wait for its timeout
+	if r.frail { // on the used server, the check would first wait for its timeout
 		start, _ := r.host.look()
 		r.host.replace(start)
 	}

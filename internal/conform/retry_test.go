@@ -390,3 +390,37 @@ func TestServerThatKeepsHanging(t *testing.T) {
 		t.Errorf("%d of %d checks passed, and %d connections waited in vain", passed, len(checks), ignored.Load())
 	}
 }
+
+// A start can take seconds. So a server that hangs only at one command serves the other checks without one.
+func TestHangsCostOtherChecksNoStart(t *testing.T) {
+	var hung atomic.Int32 // the start that hangs
+	var program *fakeProgram
+	program = newFake(t, func(conn net.Conn) bool {
+		for lines := bufio.NewScanner(conn); lines.Scan(); {
+			if lines.Text() == "hang" {
+				hung.Store(program.starts.Load())
+			}
+			if hung.Load() != program.starts.Load() {
+				conn.Write([]byte("cmderr command not supported\n"))
+			}
+		}
+		return false
+	})
+	var checks []*conform.Check
+	for i := range 33 {
+		c := check(fmt.Sprint(i), func(t *conform.ServerT) {
+			if alice := t.Connect("alice"); i < 3 {
+				alice.Send("hang")
+				alice.Expect(conform.Exactly("an answer"))
+			}
+		})
+		if i < 3 {
+			c.Wave = i + 1
+		}
+		checks = append(checks, c)
+	}
+	report := runWith(t.Context(), t, conform.Options{Address: program.address, Server: program, Timeout: 500 * time.Millisecond}, checks...)
+	if failed, starts := report.Count(conform.Failed), program.starts.Load(); failed != 3 || starts >= 30 {
+		t.Errorf("%d checks failed, after %d starts", failed, starts)
+	}
+}
