@@ -276,7 +276,7 @@ func TestManyConversations(t *testing.T) {
 	c := s.dial()
 	for i := range 1500 {
 		c.request(fmt.Sprintf("login eve%d\nprivmsg alice hi", i), "msgok")
-		if n := i + 1; n%300 == 0 { // on a very busy machine, the page needs over 30 s for all
+		if n := i + 1; n%100 == 0 { // on a very busy machine, the page needs over 30 s for all
 			tb.wait(fmt.Sprintf(`document.querySelectorAll("#conversations-list li").length === %d`, n+1))
 		}
 	}

@@ -296,9 +296,11 @@ func TestFollowsWithoutFocus(t *testing.T) {
 	c := s.dial()
 	tb := s.open(1280, 800)
 	tb.run(window + `put("behind")`)
-	for _, part := range [][2]int{{0, 1}, {1, 400}, {400, 700}, {700, 1000}, {1000, 1001}} { // a busy browser is slow
-		c.lines(part[0], part[1])
-		tb.waitText(fmt.Sprint("line ", part[1]-1))
+	from := 0
+	for _, to := range []int{1, 200, 400, 500, 600, 700, 800, 900, 1000, 1001} { // a busy browser is slow
+		c.lines(from, to)
+		tb.waitText(fmt.Sprint("line ", to-1))
+		from = to
 	}
 	if !get[bool](tb, following) {
 		t.Error("the log no longer follows")

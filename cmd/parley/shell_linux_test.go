@@ -104,8 +104,8 @@ func until(t *testing.T, what string, come func() (ok bool, output string)) {
 	}
 }
 
-// compiles reports whether a command of this page runs Go's compiler or linker. A page sees only
-// its own processes.
+// compiles reports whether a command of this page runs Go's compiler, linker or vet. A page sees
+// only its own processes.
 func compiles() bool {
 	if os.Getenv("TEST_PAGE") == "" {
 		return false
@@ -113,7 +113,7 @@ func compiles() bool {
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	return slices.ContainsFunc(processes, func(process string) bool {
 		name, _ := os.ReadFile(process + "/comm") // it may have ended
-		return string(name) == "compile\n" || string(name) == "link\n"
+		return slices.Contains([]string{"compile\n", "link\n", "vet\n"}, string(name))
 	})
 }
 
