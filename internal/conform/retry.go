@@ -129,9 +129,9 @@ func (r *run) repeat(first *Result) Result {
 // affordsRepeat reports whether a repeat is worth its time. If none is left, it adds a remark to a failure.
 func (r *run) affordsRepeat(first *Result) bool {
 	switch {
-	case first.Token == "": // it has not run yet
-		return true
-	case r.repeats > 0 || r.hindrance(first.Check).Message != "": // that repeat ends at once
+	case first.Token == "", // it has not run yet
+		r.repeats > 0,
+		r.hindrance(first.Check).Message != "": // that repeat ends at once
 		return true
 	case !r.isLate():
 		return r.glance(first.Check)
