@@ -330,4 +330,24 @@ func textBroken(t *conform.ServerT) {
 	if line := strings.Join(inPrivate(t, peers, "\xff"), ""); !utf8.ValidString(line) {
 		t.Fail(conform.WrongLine, "U+FFFD for an invalid byte in a private message too", "bob got %s", conform.Quote(line+"\n"))
 	}
+	replacedInBroken(t, bob)
+}
+
+// replacedInBroken fails the check if a harmful character arrives only after an invalid byte. Other
+// checks judge valid texts.
+func replacedInBroken(t *conform.ServerT, bob *conform.Peer) {
+	const harmful = "\u2028\u2029\u0085\x1b"
+	erin := chatter(t, "erin")
+	erin.Ignore()
+	say := func(label, before string) string {
+		erin.TrySend("msg " + t.Text(label) + before + harmful + "b\n")
+		erin.Line(t.Timeout())
+		return lineWith(t, bob, t.Text(label))
+	}
+	if strings.ContainsAny(say("valid", " a"), harmful) {
+		return
+	}
+	if line := say("broken", " a\xff"); strings.ContainsAny(line, harmful) {
+		t.Fail(conform.WrongLine, "a `?` for each control character and separator in an invalid text too", "bob got %s", conform.Quote(line+"\n"))
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"parley/internal/conform"
 )
@@ -111,6 +112,24 @@ func TestSeparatorIsCheckedOnEachPath(t *testing.T) {
 			})
 			if r := runAlone(t, check, opts); r.Status != conform.Failed {
 				t.Errorf("%s, %q: %s %s", name, harmful, r.Status, r.Message)
+			}
+		}
+	}
+}
+
+// A server may replace nothing else in a text that it cannot decode.
+func TestSeparatorIsCheckedAfterAnInvalidByte(t *testing.T) {
+	address := parley(t, block)
+	for want, leaks := range map[conform.Status]func(before, last string) bool{
+		conform.Failed: func(_, last string) bool { return !utf8.ValidString(last) },
+		conform.Passed: func(_, _ string) bool { return true }, // other checks name that mistake
+	} {
+		for _, harmful := range []string{"\u2028", "\u2029", "\u0085", "\x1b"} {
+			opts := through(address, func(conn net.Conn) net.Conn {
+				return &pickyConn{leakyConn: leakyConn{conn, "msg ", harmful}, leaks: leaks}
+			})
+			if r := runAlone(t, "text-broken", opts); r.Status != want {
+				t.Errorf("%q: %s, want %s: %s", harmful, r.Status, want, r.Message)
 			}
 		}
 	}
