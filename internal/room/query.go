@@ -87,7 +87,7 @@ func (m *Member) pace(size int, done func()) {
 	switch {
 	case done == nil:
 	case m.IsMemoryShort():
-		m.out.After(time.Duration(size)*time.Second/shortRate, done)
+		m.out.Pace(time.Duration(size)*time.Second/shortRate, done)
 	default:
 		done()
 	}

@@ -269,7 +269,7 @@ func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
 		var steps []func()
 		var took time.Duration
 		later := func(f func()) { steps = append(steps, f) }
-		out := room.Outside{Now: time.Now, Post: later, Go: later, After: func(d time.Duration, f func()) { took += d; f() }}
+		out := room.Outside{Now: time.Now, Post: later, Go: later, Pace: func(d time.Duration, f func()) { took += d; f() }}
 		opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(limit, nil)}
 		p, m := new(long), new(room.Member)
 		m.Join(room.NewAlone(out, p), conn{}, opts, new(session.Stats))

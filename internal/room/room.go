@@ -18,8 +18,9 @@ type Outside struct {
 	Now  func() time.Time
 	Post func(func()) // runs a function while nothing else runs
 	Go   func(func()) // runs a function that may wait, and that calls only Post
-	// After runs a function after a time, in any goroutine. Only members with a memory limit need it.
-	After func(time.Duration, func())
+	// Pace runs a function after the pause for an answer, in any goroutine. Only members with a
+	// memory limit need it.
+	Pace func(time.Duration, func())
 }
 
 // History stores public messages; package history implements it.

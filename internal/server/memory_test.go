@@ -79,6 +79,34 @@ func TestMemoryLimit(t *testing.T) {
 	}
 }
 
+// Operators can tell why queries are slow: unread pages keep memory short.
+//
+// Rules: P-74
+func TestPacedAnswersAreReported(t *testing.T) {
+	var log bytes.Buffer // read when the server has stopped
+	opts := options()
+	opts.SpamRate, opts.Admin, opts.MemoryLimit = 0, "127.0.0.1:0", 32<<20
+	opts.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	srv, addrs := start(t, opts)
+	talker := join(t, addrs["chat"])
+	for range 70 {
+		talker.expect("msg "+strings.Repeat("x", 16_000), "msgok 0")
+	}
+	pages := 0
+	for paced := 0; paced == 0; pages++ {
+		if pages == 100 {
+			t.Fatal("no answer was paced")
+		}
+		join(t, addrs["chat"]).ask("history") // reads only the first line
+		_, text := get(t, addrs["admin"], "/metrics")
+		paced = valueIn(t, text, "parley_memory_paced_total")
+	}
+	srv.Close()
+	if got := log.String(); pages < 5 || !strings.Contains(got, "memory is short") {
+		t.Errorf("after %d pages, the log:\n%s", pages, got)
+	}
+}
+
 // Inboxes that fill slowly lose no message without a warning.
 //
 // Rules: P-74

@@ -111,10 +111,10 @@ func newWorld(choices []byte) *world {
 func (w *world) start() {
 	w.posted, w.outside, w.peers = nil, nil, nil
 	w.room = room.NewAlone(room.Outside{
-		Now:   func() time.Time { return w.now },
-		Post:  func(f func()) { w.posted = append(w.posted, f) },
-		Go:    func(f func()) { w.outside = append(w.outside, f) },
-		After: func(_ time.Duration, f func()) { w.outside = append(w.outside, f) },
+		Now:  func() time.Time { return w.now },
+		Post: func(f func()) { w.posted = append(w.posted, f) },
+		Go:   func(f func()) { w.outside = append(w.outside, f) },
+		Pace: func(_ time.Duration, f func()) { w.outside = append(w.outside, f) },
 	}, w.store)
 	w.opts.Memory = session.NewMemory(cmp.Or(w.memory, math.MaxInt), func() { w.posted = append(w.posted, w.relieve) })
 	w.note()
