@@ -5,6 +5,7 @@ import (
 	"errors"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"parley/proto"
@@ -21,13 +22,20 @@ const quickTime = 200 * time.Millisecond
 // Otherwise, each one in a long queue would begin just before its time ends, and run in vain.
 const slowWait = lookTime - quickTime - time.Second
 
+// A slow search keeps its place for slowHold, divided by the number of those that wait. So they get
+// it in time. At most maxSharing count, because a shorter time would be of no use to anybody.
+const slowHold, maxSharing = slowWait - quickTime, 3
+
 // errCostly ends a search that takes too long. Any client can cause that with a healthy file.
 var errCostly = errors.New("the search takes too long")
 
 // turns are the places of those who look into the history. They wait for one in the order in
 // which they came. A session has one look at a time, so however much a client asks for, others
 // get their turn after one of its looks.
-type turns struct{ pages, searches, slow chan struct{} }
+type turns struct {
+	pages, searches, slow chan struct{}
+	slowOnes              *atomic.Int32 // slow searches that run or wait
+}
 
 // How many pages, searches and slow searches run at a time, at most.
 const maxPages, maxSearches, maxSlow = 2, 4, 1
@@ -35,7 +43,7 @@ const maxPages, maxSearches, maxSlow = 2, 4, 1
 // newTurns lets few search at a time: a search takes a processor for as long as it lasts.
 func newTurns() turns {
 	searches := min(max(1, runtime.GOMAXPROCS(0)/4), maxSearches)
-	return turns{make(chan struct{}, maxPages), make(chan struct{}, searches), make(chan struct{}, maxSlow)}
+	return turns{make(chan struct{}, maxPages), make(chan struct{}, searches), make(chan struct{}, maxSlow), new(atomic.Int32)}
 }
 
 // Turn waits for a place to do what a command asks for: proto.History or proto.Search. The
@@ -65,9 +73,25 @@ func (t turns) quickOrSlow(ctx context.Context, done func(), search func(context
 		return err
 	}
 	done()
+	return t.slowly(ctx, search)
+}
+
+// slowly runs a search in the place of the slow ones.
+func (t turns) slowly(ctx context.Context, search func(context.Context) error) error {
+	t.slowOnes.Add(1)
+	defer t.slowOnes.Add(-1)
 	select {
 	case t.slow <- struct{}{}:
 		defer func() { <-t.slow }()
+		ctx, giveWay := context.WithCancel(ctx)
+		defer giveWay()
+		for waiting := int32(1); waiting <= maxSharing; waiting++ {
+			defer time.AfterFunc(slowHold/time.Duration(waiting), func() {
+				if t.slowOnes.Load() >= maxSlow+waiting {
+					giveWay()
+				}
+			}).Stop()
+		}
 		if err := search(ctx); err == nil || ctx.Err() == nil {
 			return err
 		}

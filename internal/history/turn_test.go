@@ -213,6 +213,46 @@ func TestSlowSearchesStepAside(t *testing.T) {
 	})
 }
 
+// A few clients that repeat costly searches must not keep the place for longer than another one waits.
+//
+// Rules: X-10
+func TestCostlySearchesGiveWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := open(t, history.Options{})
+		search := func(ctx context.Context, takes time.Duration) error {
+			ctx, cancel := context.WithTimeout(ctx, proto.QuerySeconds*time.Second)
+			defer cancel()
+			return m.h.QuickOrSlow(ctx, func() {}, func(ctx context.Context) error {
+				select {
+				case <-time.After(takes):
+				case <-ctx.Done():
+				}
+				return ctx.Err()
+			})
+		}
+		if err := search(t.Context(), 4500*time.Millisecond); err != nil {
+			t.Errorf("while nobody waits: %v", err)
+		}
+		var clients sync.WaitGroup
+		defer clients.Wait()
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		for n := 1; n <= 3; n++ {
+			clients.Go(func() {
+				for ctx.Err() == nil {
+					_ = search(ctx, time.Hour)
+				}
+			})
+			for pause := time.Millisecond; pause < 5*time.Second; pause += 97 * time.Millisecond {
+				time.Sleep(pause) //nolint:forbidigo // in a bubble
+				if err := search(ctx, 800*time.Millisecond); err != nil {
+					t.Errorf("next to %d costly ones, after a pause of %v: %v", n, pause, err)
+				}
+			}
+		}
+	})
+}
+
 // TestTurnIsBounded has all places taken for good: the wait for one ends.
 //
 // Rules: X-10
