@@ -3,6 +3,7 @@ package room_test
 import (
 	"bytes"
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,7 +22,7 @@ func (*past) Newest() int64                                            { return 
 
 func (p *past) Turn(context.Context, proto.Verb) (done func(), err error) {
 	p.turns++
-	return func() { p.turns-- }, nil
+	return sync.OnceFunc(func() { p.turns-- }), nil
 }
 
 func (*past) Page(_ context.Context, dst []byte, _ proto.Page, _ int64) ([]byte, error) {
@@ -114,16 +115,16 @@ func TestNoTurnInTime(t *testing.T) {
 	now := time.Unix(0, 0)
 	out := room.Outside{Now: func() time.Time { return now }, Post: run, Go: run}
 	opts := &session.Options{MaxLine: 100, OutboxLimit: 1000}
-	m := new(room.Member)
-	m.Join(room.NewAlone(out, new(crowded)), conn{}, opts, new(session.Stats))
+	m, stats := new(room.Member), new(session.Stats)
+	m.Join(room.NewAlone(out, new(crowded)), conn{}, opts, stats)
 	m.Receive(now, []byte("history\n"))
 	for len(tasks) > 0 {
 		f := tasks[0]
 		tasks = tasks[1:]
 		f()
 	}
-	if got := bytes.Join(m.Output(make([][]byte, 0, 8)), nil); string(got) != proto.CmdUnsupported {
-		t.Errorf("got %q", got)
+	if got := bytes.Join(m.Output(make([][]byte, 0, 8)), nil); string(got) != proto.CmdUnsupported || stats.Unanswered.Load() != 1 {
+		t.Errorf("got %q, and %d refusals are counted", got, stats.Unanswered.Load())
 	}
 }
 
@@ -279,6 +280,38 @@ func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
 		}
 		if took != want || p.turns != 0 {
 			t.Errorf("a limit of %d bytes: %d turns after %v, want none after %v", limit, p.turns, took, want)
+		}
+	}
+}
+
+// Nobody waits for an answer that is sent, or whose client has gone. But if a disconnect ended the
+// pause, the next answer would cause the next disconnect.
+//
+// Rules: P-74
+func TestPauseEndsWithItsAnswer(t *testing.T) {
+	now := time.Now()
+	for name, test := range map[string]struct {
+		event func(*room.Member)
+		turns int
+	}{
+		"sent":         {func(m *room.Member) { m.Wrote(now, m.Queued()) }, 0},
+		"sent in part": {func(m *room.Member) { m.Wrote(now, m.Queued()/2) }, 1},
+		"reset":        {func(m *room.Member) { m.Lost(now) }, 0},
+		"broken":       {func(m *room.Member) { m.Broken(now) }, 0},
+		"disconnected": {func(m *room.Member) { m.Disconnect(now); m.Wrote(now, 0); m.Closing() }, 1},
+	} {
+		var steps []func()
+		later := func(f func()) { steps = append(steps, f) }
+		out := room.Outside{Now: time.Now, Post: later, Go: later, Pace: func(time.Duration, func()) {}}
+		opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(1100<<10, nil)}
+		p, m := new(long), new(room.Member)
+		m.Join(room.NewAlone(out, p), conn{}, opts, new(session.Stats))
+		m.Receive(now, []byte("history\n"))
+		for ; len(steps) > 0; steps = steps[1:] {
+			steps[0]()
+		}
+		if test.event(m); p.turns != test.turns {
+			t.Errorf("%s: %d turns, want %d", name, p.turns, test.turns)
 		}
 	}
 }

@@ -112,7 +112,7 @@ func (s *Server) guardBuffers() (stop func()) {
 func (s *Server) pace(pause time.Duration, done func()) {
 	time.AfterFunc(pause, done)
 	if all := s.paced.Add(1); s.paceLogged.due() {
-		s.log.Warn("memory is short, so history and search answer more slowly; raise --memory-limit if this continues",
+		s.log.Warn("memory is short, so history and search may be slow; raise --memory-limit if this continues",
 			"answers_so_far", all, "held_bytes", s.sessions.Memory.Held())
 	}
 }

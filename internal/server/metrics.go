@@ -91,7 +91,7 @@ func (s *Server) registerSessions(r registry) {
 		})
 	r.gauge("parley_held_limit_bytes", "Limit of parley_held_bytes, a share of --memory-limit.", s.sessions.Memory.Limit)
 	r.counter("parley_memory_drops_total", "Oldest messages of the largest inboxes, dropped at the memory limit.", s.memoryDrops.Load)
-	r.counter("parley_memory_paced_total", "Answers to history and search that delayed the next one, because memory was short.", s.paced.Load)
+	r.counter("parley_memory_paced_total", "Answers to history and search that the next one had to wait for, because memory was short.", s.paced.Load)
 	r.counter("parley_memory_resets_total", "Connections with the largest buffers in the kernel, reset because the container was nearly full.", s.memoryResets.Load)
 }
 
@@ -117,6 +117,7 @@ func (s *Server) registerLines(r registry) {
 	r.counter("parley_spam_blocks_total", "Times that a client was blocked because it exceeded --spam-rate, or sent much in a congestion.", stats.Blocks.Load)
 	r.counter("parley_spam_refusals_total", "Messages refused because the sender was blocked.", stats.Refused.Load)
 	r.counter("parley_busy_refusals_total", "Private messages refused because their recipient was busy.", stats.Busy.Load)
+	r.counter("parley_query_refusals_total", "Commands history and search that were refused, usually because they took or waited too long.", stats.Unanswered.Load)
 }
 
 // registerHistory adds the metrics of the history file.

@@ -19,6 +19,7 @@ type Stats struct {
 	Refused    atomic.Uint64             // messages refused as spam (P-61)
 	Blocks     atomic.Uint64             // blocks of connections (P-60)
 	Busy       atomic.Uint64             // private messages refused because their recipient is busy (P-71e)
+	Unanswered atomic.Uint64             // queries of the history that were refused
 	InboxDrops atomic.Uint64             // messages dropped from full inboxes (P-54)
 	Logins     [numLogins]atomic.Uint64  // by result
 	Ended      [numReasons]atomic.Uint64 // sessions ended, by reason

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"parley/proto"
@@ -89,7 +90,7 @@ func (s *store) Turn(ctx context.Context, _ proto.Verb) (func(), error) {
 		return nil, err
 	}
 	s.turns++
-	return func() { s.turns-- }, nil
+	return sync.OnceFunc(func() { s.turns-- }), nil
 }
 
 // Page is a page of all.
