@@ -108,6 +108,8 @@ func leavesAfterRefusal(t *conform.ServerT, alice, bob, carol *conform.Peer) {
 func nameFreeInAnyState(t *conform.ServerT) {
 	alice := t.Connect("alice")
 	alice.PassOver(isMessage)
+	idler, idleSince := member(t, "bob0"), time.Now()
+	idler.Ignore()
 	for i, state := range []struct {
 		note  string
 		enter func(bob *conform.Peer)
@@ -120,6 +122,9 @@ func nameFreeInAnyState(t *conform.ServerT) {
 		{"Bob switches to sync mode, and a message waits in his inbox.", func(bob *conform.Peer) {
 			mode(bob, "sync")
 			publish(t, alice, t.Text("read this later"))
+		}},
+		{"Bob gets a private message.", func(bob *conform.Peer) {
+			inPrivate(t, []*conform.Peer{member(t, "for"+bob.Who), bob}, "")
 		}},
 		{"Bob begins a line that is too long.", func(bob *conform.Peer) {
 			bob.SendParts("msg " + longText(t, 2*limit))
@@ -142,6 +147,10 @@ func nameFreeInAnyState(t *conform.ServerT) {
 	t.Let(conform.Silence + min(filling, stalling)) // a slow server has no unsent answers before
 	bob.Close()                                     // with unread input, that is a reset
 	inherits(t, alice, bob)
+	t.Note("The first bob has sent nothing since his login.")
+	t.Let(max(0, conform.Idle/2-time.Since(idleSince)))
+	idler.Close()
+	inherits(t, alice, idler)
 }
 
 // inherits lets alice take the name of bob, who has just left.
