@@ -290,3 +290,14 @@ func TestNothingCoversSend(t *testing.T) {
 		}
 	}
 }
+
+// In a low window, the wire view gives way, so that the highest draft leaves room for a message.
+func TestDraftAndWireViewLeaveAMessage(t *testing.T) {
+	tb := serve(t).open(1300, 500)
+	tb.run(`document.querySelector("#show-wire").click()`)
+	tb.run(`document.querySelector("#text").focus(), document.execCommand("insertText", false, "several lines ".repeat(80))`)
+	tb.do(twoFrames)
+	if got := get[int](tb, `document.querySelector("#log").clientHeight`); got <= 26 {
+		t.Errorf("the log has %d pixels, so it draws nothing", got)
+	}
+}
