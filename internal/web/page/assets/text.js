@@ -51,10 +51,7 @@ export function pieces(text, visible = text.length) {
 /** Characters of a long text that are visible until the user asks for all. */
 const folded = 1000;
 
-/**
- * Long texts in one view share this many characters, but each gets minFolded.
- * A browser takes seconds to lay out a million letters that alternate between two scripts.
- */
+/** Long texts in one view share this many characters, but each gets minFolded (decision 54). */
 const foldedTogether = 200_000;
 const minFolded = 250;
 
@@ -64,7 +61,7 @@ const scripts =
     .split(" ")
     .map((script) => `\\p{scx=${script}}`)
     .join("");
-/** These are too many to be ordinary, because the browser looks for a font for each new character. */
+/** The browser looks for a font for each new character, and these are too many. */
 const rareHan = String.raw`\u3400-\u4dbf\u{20000}-\u{3ffff}`;
 /** This sign can take a line for itself. A log full of them would exceed the browser's greatest height. */
 const widest = String.raw`\ufdfd`;
@@ -74,7 +71,7 @@ const emoji = String.raw`(?:\p{Emoji_Modifier_Base}\p{Emoji_Modifier}|\p{Emoji}\
 /** Matches ordinary text, or captures one unusual character. Those can take a thousand times as long to lay out. */
 const ordinary = new RegExp(`(?:${emoji}|${letter}(?:${mark}){0,5})+|(.)`, "gsu");
 const maxUnusual = 20;
-/** A click shows this many more. Thousands at once would block the page for seconds. */
+/** A click shows this many more. */
 const unusualPerClick = 1000;
 /** And at most as much as a line has by default. The time for the layout grows faster than the length. */
 const perClick = /^.{0,16384}/su;
@@ -119,15 +116,21 @@ function familiarPart(text, all) {
 
 /** Unicode's blocks for writing from right to left. */
 const rtl = String.raw`\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}`;
-/** Each of these can begin a new box in the layout. With a screen reader, a log full of boxes takes 20 s. */
+/** Each of these can begin a new box in the layout, which is slow with a screen reader. */
 const boxing = String.raw`${rtl}\t\u200c\p{Bidi_C}`;
 /** In such a text, a pair of brackets takes its direction from what it encloses. And a modifier letter may have none. */
 const edge = String.raw`${boxing}\p{Ps}\p{Pe}`;
 const box = String.raw`\d+|[\u0660-\u0669]+|[\u06f0-\u06f9]+|[${rtl}][[[${rtl}]&&[\p{L}\p{M}]] -'*-\/:-@]*|[\p{L}--\p{Lm}][^${edge}]*|[^\p{L}\p{N}${edge}]+|.`;
 const fewBoxes = new RegExp(`^(?:[^${boxing}]*$|(?:${box}){0,50})`, "sv");
 
+/** Indic and Tibetan words are short. A longer one is slow to break into lines. */
+const longWord = /([\u0900-\u0dff\u0f00-\u0f0a\u0f0c-\u0fff][^ \u0f0b]{59}).+/su;
+
 /** Returns the beginning of a text that has few boxes. Links are boxes too. @param {string} text */
-const simplePart = (text) => (fewBoxes.exec(text)?.[0] ?? "").split(/(?=https?:\/\/)/i, 11).join("");
+function simplePart(text) {
+  const links = (fewBoxes.exec(text)?.[0] ?? "").split(/(?=https?:\/\/)/i, 11);
+  return links.join("").replace(longWord, "$1");
+}
 
 /**
  * Returns how many characters each long text gets among these texts.
@@ -162,8 +165,7 @@ export function unfolded(text, visible) {
 
 /**
  * Splits a text into strings of at most about 100 characters, between words if possible.
- * To break a long word into lines, browsers shape the rest of its text node again for each
- * line. 16 KiB without a space in a single node would take a second.
+ * To break a long word into lines, browsers shape the rest of its text node again for each line.
  * @param {string} text
  */
 export const chunks = (text) => text.match(/.{1,99}(?:\s|$)|.{100}\p{M}{0,100}/gsu) ?? [];

@@ -224,6 +224,20 @@ test("a text is folded before it needs many boxes in the layout", () => {
   }
 });
 
+test("a text is folded within an endless word of a script that has short ones", () => {
+  for (const [text, visible] of [
+    ["\u0f00".repeat(1000), 60],
+    [`a ${"\u0f00'".repeat(400)}`, 62],
+    ["\u0915".repeat(1000), 60],
+    ["\u0d15".repeat(1000), 60],
+    ["བཀྲ་ཤིས་བདེ་ལེགས་".repeat(50), 850],
+    ["नमस्ते दुनिया ".repeat(50), 700],
+    ["สวัสดี".repeat(100), 600], // Thai has no spaces between words
+  ]) {
+    assert.deepEqual(visibleOf([text]), [visible], text.slice(0, 20));
+  }
+});
+
 test("a tamed text has codes beyond the length of a usual line", () => {
   assert.ok(tamed("aא".repeat(8251)) === `${"aא".repeat(8250)}a\\u05d0`);
 });
