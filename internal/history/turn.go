@@ -22,9 +22,9 @@ const quickTime = 200 * time.Millisecond
 // Otherwise, each one in a long queue would begin just before its time ends, and run in vain.
 const slowWait = lookTime - quickTime - time.Second
 
-// A slow search keeps its place for slowHold, divided by the number of those that wait. So they get
-// it in time. At most maxSharing count, because a shorter time would be of no use to anybody.
-const slowHold, maxSharing = slowWait - quickTime, 3
+// slowHold is how long a slow search keeps its place if another one waits. That one then gets the
+// place in time, so a single client cannot make the server refuse it.
+const slowHold = slowWait - quickTime
 
 // errCostly ends a search that takes too long. Any client can cause that with a healthy file.
 var errCostly = errors.New("the search takes too long")
@@ -85,13 +85,11 @@ func (t turns) slowly(ctx context.Context, search func(context.Context) error) e
 		defer func() { <-t.slow }()
 		ctx, giveWay := context.WithCancel(ctx)
 		defer giveWay()
-		for waiting := int32(1); waiting <= maxSharing; waiting++ {
-			defer time.AfterFunc(slowHold/time.Duration(waiting), func() {
-				if t.slowOnes.Load() >= maxSlow+waiting {
-					giveWay()
-				}
-			}).Stop()
-		}
+		defer time.AfterFunc(slowHold, func() {
+			if t.slowOnes.Load() > maxSlow {
+				giveWay()
+			}
+		}).Stop()
 		if err := search(ctx); err == nil || ctx.Err() == nil {
 			return err
 		}

@@ -213,14 +213,16 @@ func TestSlowSearchesStepAside(t *testing.T) {
 	})
 }
 
-// A few clients that repeat costly searches must not keep the place for longer than another one waits.
+// One client's costly search must not keep the place for longer than the next one waits. But if a long
+// queue shortened that time, no search would finish any more.
 //
 // Rules: X-10
-func TestCostlySearchesGiveWay(t *testing.T) {
+func TestCostlySearchGivesWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := open(t, history.Options{})
-		search := func(ctx context.Context, takes time.Duration) error {
-			ctx, cancel := context.WithTimeout(ctx, proto.QuerySeconds*time.Second)
+		search := func(after, takes time.Duration) error {
+			<-time.After(after)
+			ctx, cancel := context.WithTimeout(t.Context(), proto.QuerySeconds*time.Second)
 			defer cancel()
 			return m.h.QuickOrSlow(ctx, func() {}, func(ctx context.Context) error {
 				select {
@@ -230,25 +232,22 @@ func TestCostlySearchesGiveWay(t *testing.T) {
 				return ctx.Err()
 			})
 		}
-		if err := search(t.Context(), 4500*time.Millisecond); err != nil {
-			t.Errorf("while nobody waits: %v", err)
-		}
-		var clients sync.WaitGroup
-		defer clients.Wait()
-		ctx, stop := context.WithCancel(t.Context())
-		defer stop()
-		for n := 1; n <= 3; n++ {
-			clients.Go(func() {
-				for ctx.Err() == nil {
-					_ = search(ctx, time.Hour)
-				}
-			})
-			for pause := time.Millisecond; pause < 5*time.Second; pause += 97 * time.Millisecond {
-				time.Sleep(pause) //nolint:forbidigo // in a bubble
-				if err := search(ctx, 800*time.Millisecond); err != nil {
-					t.Errorf("next to %d costly ones, after a pause of %v: %v", n, pause, err)
-				}
+		var others sync.WaitGroup
+		for later := time.Millisecond; later < 5*time.Second; later += 100 * time.Millisecond {
+			others.Go(func() { _ = search(0, time.Hour) })
+			if err := search(later, 800*time.Millisecond); err != nil {
+				t.Errorf("%v after a costly search: %v", later, err)
 			}
+			others.Wait()
+		}
+		for waiting, takes := range map[int]time.Duration{0: 4500 * time.Millisecond, 10: 3500 * time.Millisecond} {
+			for range waiting {
+				others.Go(func() { _ = search(time.Millisecond, takes) })
+			}
+			if err := search(0, takes); err != nil {
+				t.Errorf("a search of %v, while %d wait: %v", takes, waiting, err)
+			}
+			others.Wait()
 		}
 	})
 }
