@@ -65,7 +65,9 @@ const scripts =
 const rareHan = String.raw`\u3400-\u4dbf\u{20000}-\u{3ffff}`;
 /** This sign can take a line for itself. A log full of them would exceed the browser's greatest height. */
 const widest = String.raw`\ufdfd`;
-const letter = String.raw`(?![\p{M}\p{Emoji_Modifier}${rareHan}${widest}])[${scripts}\p{Extended_Pictographic}]`;
+/** This sign is slow in the Noto fonts. */
+const slowest = String.raw`\u0f00`;
+const letter = String.raw`(?![\p{M}\p{Emoji_Modifier}${rareHan}${widest}${slowest}])[${scripts}\p{Extended_Pictographic}]`;
 const mark = String.raw`[\u0300-\u036f\u200c\u200d]|(?=\p{M})[${scripts}]`;
 const emoji = String.raw`(?:\p{Emoji_Modifier_Base}\p{Emoji_Modifier}|\p{Emoji}\ufe0f)[\u200d\u20e3]?`;
 /** Matches ordinary text, or captures one unusual character. Those can take a thousand times as long to lay out. */
@@ -123,14 +125,8 @@ const edge = String.raw`${boxing}\p{Ps}\p{Pe}`;
 const box = String.raw`\d+|[\u0660-\u0669]+|[\u06f0-\u06f9]+|[${rtl}][[[${rtl}]&&[\p{L}\p{M}]] -'*-\/:-@]*|[\p{L}--\p{Lm}][^${edge}]*|[^\p{L}\p{N}${edge}]+|.`;
 const fewBoxes = new RegExp(`^(?:[^${boxing}]*$|(?:${box}){0,50})`, "sv");
 
-/** Indic and Tibetan words are short. A longer one is slow to break into lines. */
-const longWord = /([\u0900-\u0dff\u0f00-\u0f0a\u0f0c-\u0fff][^ \u0f0b]{59}).+/su;
-
 /** Returns the beginning of a text that has few boxes. Links are boxes too. @param {string} text */
-function simplePart(text) {
-  const links = (fewBoxes.exec(text)?.[0] ?? "").split(/(?=https?:\/\/)/i, 11);
-  return links.join("").replace(longWord, "$1");
-}
+const simplePart = (text) => (fewBoxes.exec(text)?.[0] ?? "").split(/(?=https?:\/\/)/i, 11).join("");
 
 /**
  * Returns how many characters each long text gets among these texts.

@@ -191,6 +191,7 @@ test("a text is folded after 20 unusual characters", () => {
     ["\u13a0 ", 40],
     ["\u3400", 20],
     ["\ufdfd", 20], // as wide as a line
+    ["\u0f00", 20], // slow with the Noto fonts
     ["\u0685\u1dde\ufe03", 31], // variation selectors
     ["a\ufe0f", 41],
     ["\u{1f3fb}", 40], // skin tones without a person
@@ -224,18 +225,9 @@ test("a text is folded before it needs many boxes in the layout", () => {
   }
 });
 
-test("a text is folded within an endless word of a script that has short ones", () => {
-  for (const [text, visible] of [
-    ["\u0f00".repeat(1000), 60],
-    [`a ${"\u0f00'".repeat(400)}`, 62],
-    ["\u0915".repeat(1000), 60],
-    ["\u0d15".repeat(1000), 60],
-    ["བཀྲ་ཤིས་བདེ་ལེགས་".repeat(50), 850],
-    ["नमस्ते दुनिया ".repeat(50), 700],
-    ["สวัสดี".repeat(100), 600], // Thai has no spaces between words
-  ]) {
-    assert.deepEqual(visibleOf([text]), [visible], text.slice(0, 20));
-  }
+test("a link directly behind an Indic word is not folded", () => {
+  const text = `देखो:https://example.org/${"a".repeat(80)}`;
+  assert.deepEqual(visibleOf([text]), [text.length]);
 });
 
 test("a tamed text has codes beyond the length of a usual line", () => {
