@@ -301,3 +301,14 @@ func TestDraftAndWireViewLeaveAMessage(t *testing.T) {
 		t.Errorf("the log has %d pixels, so it draws nothing", got)
 	}
 }
+
+// With large text, the padding of a log without room is as high as a usual message.
+func TestLargeTextWithoutRoomIsUnread(t *testing.T) {
+	s := serve(t)
+	tb := s.open(360, 300)
+	tb.run(`document.documentElement.style.fontSize = "24px"`)
+	tb.run(`document.querySelector("#text").focus(), document.execCommand("insertText", false, "word ".repeat(12))`)
+	tb.do(twoFrames)
+	s.user("bob").send("msg hello")
+	tb.wait(`document.title.startsWith("(1)")`)
+}

@@ -92,7 +92,12 @@ export class LogView {
   /** Tells the chat whether the user sees the end of the log, or reads older messages. */
   #updateSeen() {
     const following = this.#scroll.following && !this.#scroll.held;
-    this.#chat.setSeen(following && inFront() && !this.#search.open && this.#box.clientHeight > minHeight, !following);
+    this.#chat.setSeen(following && inFront() && !this.#search.open && !this.#isCramped(), !following);
+  }
+
+  /** The padding grows with the font. */
+  #isCramped() {
+    return this.#box.clientHeight <= (minHeight * parseFloat(getComputedStyle(this.#box).fontSize)) / 16;
   }
 
   /** Moves the focus away from a button that disappears. */
@@ -186,7 +191,7 @@ export class LogView {
 
   draw() {
     // A narrow window shows another area, or a keyboard leaves no room. Then the log could not stop at the first new message.
-    const cramped = this.#box.classList.toggle("cramped", this.#box.clientHeight <= minHeight);
+    const cramped = this.#box.classList.toggle("cramped", this.#isCramped());
     this.#inSight &&= !cramped && !this.#search.open;
     if (cramped && this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true }); // a hidden link loses the focus
     if (cramped) return;
