@@ -117,7 +117,7 @@ func Open(opts Options) (*Log, error) {
 	if err := l.open(); err != nil {
 		if hasCode(err, ioError) || hasCode(err, cannotOpen) {
 			err = fmt.Errorf("%w; make sure that the disk has room, and that this user may write the -wal and -shm files. "+
-				"If the disk has failed and works again, restart the machine", err)
+				"Stop any server that still uses them. If the disk has failed and works again, restart the machine", err)
 		}
 		return nil, fmt.Errorf("history file %s: %w", opts.File, err)
 	}
