@@ -58,7 +58,8 @@ func (c *Client) SayStamped(ctx context.Context, text string) (Receipt, error) {
 }
 
 // History returns a part of the public history, always with stamps. Without a
-// size, the server chooses the size of the page.
+// size, the server chooses the size of the page. A page may be shorter although more
+// messages exist; only an empty one means that there are none.
 func (c *Client) History(ctx context.Context, page proto.Page) (Page, error) {
 	a, err := c.do(ctx, proto.Command{Verb: proto.History, Page: page})
 	return Page{a.messages, a.gap}, err

@@ -16,9 +16,6 @@ const probeTime = time.Second / 2
 // cancelled. Otherwise its disk stalls.
 const stallTime = 100 * time.Millisecond
 
-// shortRate is how many bytes per second one place answers while memory is short, if nobody takes them.
-const shortRate = 10 << 20
-
 // query is one query of the history. It waits for its turn, so that members who ask a
 // lot do not delay others. It can be cancelled.
 type query struct {
@@ -72,42 +69,11 @@ func (l *query) find(a session.Ask) {
 		}
 		m.out.Post(func() {
 			isAwaited := m.query == l
-			l.done = nil // the turn ends below
 			if l.end(); isAwaited {
 				m.replied(r)
 			}
-			m.pace(len(r.Lines), done)
 		})
 	})
-}
-
-// pace calls done to end the turn of an answer. While memory is short, it first gives the answer
-// time to be sent. Otherwise a crowd's answers would pile up, and fast readers be disconnected (P-74).
-func (m *Member) pace(size int, done func()) {
-	switch {
-	case done == nil:
-	case m.IsMemoryShort() && !m.Dropped():
-		m.paced = done
-		m.out.Pace(time.Duration(size)*time.Second/shortRate, done)
-	default:
-		done()
-	}
-}
-
-// endPause ends the turn of a paced answer early, because it is sent or its peer has gone.
-func (m *Member) endPause() {
-	if m.paced != nil {
-		m.paced()
-		m.paced = nil
-	}
-}
-
-// Wrote is [session.Life.Wrote]. The pause of a peer that was disconnected continues, because the next
-// answer would disconnect the next one.
-func (m *Member) Wrote(now time.Time, n int) {
-	if m.Session.Wrote(now, n); m.paced != nil && m.Queued() == 0 && !m.Dropped() {
-		m.endPause()
-	}
 }
 
 // Probe is [session.Life.Probe]. During a query there is nothing to send, so Probe limits its time.

@@ -3,7 +3,6 @@ package room_test
 import (
 	"bytes"
 	"context"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,7 +21,7 @@ func (*past) Newest() int64                                            { return 
 
 func (p *past) Turn(context.Context, proto.Verb) (done func(), err error) {
 	p.turns++
-	return sync.OnceFunc(func() { p.turns-- }), nil
+	return func() { p.turns-- }, nil
 }
 
 func (*past) Page(_ context.Context, dst []byte, _ proto.Page, _ int64) ([]byte, error) {
@@ -251,67 +250,6 @@ func TestStalledRead(t *testing.T) {
 		(<-outside)() // the disk is back
 		if proceed(); p.turns != 0 || output(m) != answers {
 			t.Errorf("%s: in the end %d turns, and %q", name, p.turns, output(m))
-		}
-	}
-}
-
-// long has one long page.
-type long struct{ past }
-
-func (*long) Page(context.Context, []byte, proto.Page, int64) ([]byte, error) {
-	return bytes.Repeat([]byte("msg a b\n"), 1<<17), nil
-}
-
-// If a crowd got its pages faster than the server sends them, fast readers would be disconnected.
-//
-// Rules: P-74
-func TestAnswersArePacedWhileMemoryIsShort(t *testing.T) {
-	for limit, want := range map[int]time.Duration{1300 << 10: 0, 1100 << 10: 100 * time.Millisecond} {
-		var steps []func()
-		var took time.Duration
-		later := func(f func()) { steps = append(steps, f) }
-		out := room.Outside{Now: time.Now, Post: later, Go: later, Pace: func(d time.Duration, f func()) { took += d; f() }}
-		opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(limit, nil)}
-		p, m := new(long), new(room.Member)
-		m.Join(room.NewAlone(out, p), conn{}, opts, new(session.Stats))
-		m.Receive(time.Now(), []byte("history\n"))
-		for ; len(steps) > 0; steps = steps[1:] {
-			steps[0]()
-		}
-		if took != want || p.turns != 0 {
-			t.Errorf("a limit of %d bytes: %d turns after %v, want none after %v", limit, p.turns, took, want)
-		}
-	}
-}
-
-// Nobody waits for an answer that is sent, or whose client has gone. But if a disconnect ended the
-// pause, the next answer would cause the next disconnect.
-//
-// Rules: P-74
-func TestPauseEndsWithItsAnswer(t *testing.T) {
-	now := time.Now()
-	for name, test := range map[string]struct {
-		event func(*room.Member)
-		turns int
-	}{
-		"sent":         {func(m *room.Member) { m.Wrote(now, m.Queued()) }, 0},
-		"sent in part": {func(m *room.Member) { m.Wrote(now, m.Queued()/2) }, 1},
-		"reset":        {func(m *room.Member) { m.Lost(now) }, 0},
-		"broken":       {func(m *room.Member) { m.Broken(now) }, 0},
-		"disconnected": {func(m *room.Member) { m.Disconnect(now); m.Wrote(now, 0); m.Closing() }, 1},
-	} {
-		var steps []func()
-		later := func(f func()) { steps = append(steps, f) }
-		out := room.Outside{Now: time.Now, Post: later, Go: later, Pace: func(time.Duration, func()) {}}
-		opts := &session.Options{MaxLine: 100, OutboxLimit: 1000, Memory: session.NewMemory(1100<<10, nil)}
-		p, m := new(long), new(room.Member)
-		m.Join(room.NewAlone(out, p), conn{}, opts, new(session.Stats))
-		m.Receive(now, []byte("history\n"))
-		for ; len(steps) > 0; steps = steps[1:] {
-			steps[0]()
-		}
-		if test.event(m); p.turns != test.turns {
-			t.Errorf("%s: %d turns, want %d", name, p.turns, test.turns)
 		}
 	}
 }

@@ -18,9 +18,6 @@ type Outside struct {
 	Now  func() time.Time
 	Post func(func()) // runs a function while nothing else runs
 	Go   func(func()) // runs a function that may wait, and that calls only Post
-	// Pace runs a function after the pause for an answer, in any goroutine. Only members with a
-	// memory limit need it.
-	Pace func(time.Duration, func())
 }
 
 // History stores public messages; package history implements it.
@@ -38,10 +35,10 @@ type History interface {
 type Archive interface {
 	// Newest returns the newest ID so far.
 	Newest() int64
-	// Turn waits for permission to run a command; done returns it, once or more often.
+	// Turn waits for permission to run a command; done returns it.
 	Turn(ctx context.Context, verb proto.Verb) (done func(), err error)
 	// Page and Search append a whole answer, with messages up to the ID newest. A slow search
-	// calls the done of its turn early.
+	// calls the done of its turn early; calling that again does nothing.
 	Page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error)
 	Search(ctx context.Context, dst []byte, words []byte, newest int64, done func()) ([]byte, error)
 }
@@ -80,7 +77,6 @@ type Member struct {
 	giveUp   func() // in a cluster: ends the wait for the first name, or for an answer
 	unsettle func() // makes the cluster forget that it waits for other nodes
 	release  func() // see [Member.AfterDeparture]
-	paced    func() // ends the turn of the last answer; see [Member.pace]
 
 	ended time.Time // when the peer's EOF arrived, perhaps behind unread input; zero before
 
@@ -157,14 +153,7 @@ func (m *Member) Expel(r session.Reason, line string) {
 func (m *Member) Broken(now time.Time) {
 	m.Session.Broken(now)
 	m.query.cancel()
-	m.endPause()
 	m.room.broken(m)
-}
-
-// Lost is [session.Life.Lost].
-func (m *Member) Lost(now time.Time) {
-	m.Session.Lost(now)
-	m.endPause()
 }
 
 // Closing cancels the query of a peer that is about to see EOF, and ends deliveries to it.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"sync"
-	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
@@ -105,15 +104,6 @@ func (s *Server) guardBuffers() (stop func()) {
 	return func() {
 		cancel()
 		guard.Wait()
-	}
-}
-
-// pace is [room.Outside.Pace]. It reports the pause, because operators see only slow queries otherwise.
-func (s *Server) pace(pause time.Duration, done func()) {
-	time.AfterFunc(pause, done)
-	if all := s.paced.Add(1); s.paceLogged.due() {
-		s.log.Warn("memory is short, so history and search may be slow; raise --memory-limit if this continues",
-			"answers_so_far", all, "held_bytes", s.sessions.Memory.Held())
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
@@ -79,31 +80,39 @@ func TestMemoryLimit(t *testing.T) {
 	}
 }
 
-// Operators can tell why queries are slow: unread pages keep memory short.
+// A crowd that asks for long pages gets shorter ones, instead of being disconnected.
 //
-// Rules: P-74
-func TestPacedAnswersAreReported(t *testing.T) {
-	var log bytes.Buffer // read when the server has stopped
+// Rules: P-74, X-6
+func TestCrowdGetsShorterPages(t *testing.T) {
 	opts := options()
-	opts.SpamRate, opts.Admin, opts.MemoryLimit = 0, "127.0.0.1:0", 32<<20
-	opts.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
-	srv, addrs := start(t, opts)
+	opts.SpamRate, opts.Admin, opts.MemoryLimit, opts.WriteTimeout = 0, "127.0.0.1:0", 32<<20, time.Hour
+	_, addrs := start(t, opts)
 	talker := join(t, addrs["chat"])
-	for range 70 {
-		talker.expect("msg "+strings.Repeat("x", 16_000), "msgok 0")
+	const messages = 70
+	for i := range messages {
+		talker.expect(fmt.Sprintf("msg %d %s", i, strings.Repeat("x", 16_000)), "msgok 0")
 	}
-	pages := 0
-	for paced := 0; paced == 0; pages++ {
-		if pages == 100 {
-			t.Fatal("no answer was paced")
+	pages := make(map[*peer]int)
+	for range 40 { // their pages are four times what the server may hold
+		p := join(t, addrs["chat"])
+		pages[p], _ = strconv.Atoi(strings.TrimPrefix(p.ask("history"), "history "))
+	}
+	short := 0
+	for p, n := range pages {
+		if n == 0 {
+			t.Fatal("a page has no message")
+		} else if n < 65 {
+			short++
 		}
-		join(t, addrs["chat"]).ask("history") // reads only the first line
-		_, text := get(t, addrs["admin"], "/metrics")
-		paced = valueIn(t, text, "parley_memory_paced_total")
+		for i := messages - n; i < messages; i++ {
+			if got, want := p.line(), fmt.Sprintf(" msg Anonymous1 %d ", i); !strings.Contains(got, want) {
+				t.Fatalf("got %.80q, want %q", got, want)
+			}
+		}
 	}
-	srv.Close()
-	if got := log.String(); pages < 5 || !strings.Contains(got, "memory is short") {
-		t.Errorf("after %d pages, the log:\n%s", pages, got)
+	_, text := get(t, addrs["admin"], "/metrics")
+	if counted := valueIn(t, text, "parley_memory_shortened_total"); counted != short || short == len(pages) {
+		t.Errorf("%d of %d pages are short, and %d are counted", short, len(pages), counted)
 	}
 }
 

@@ -94,8 +94,6 @@ type Server struct {
 	memoryCuts       atomic.Uint64 // sessions disconnected because of it
 	memoryResets     atomic.Uint64 // connections reset because of the cgroup's limit
 	reliefLogged     seldom
-	paced            atomic.Uint64 // answers that made the next query wait, because memory was short
-	paceLogged       seldom
 	congestionLogged seldom
 
 	// Owned by the loop.
@@ -167,7 +165,7 @@ func (s *Server) startLoop(silence time.Duration, held int) (err error) {
 	if s.loop, err = loop.New(silence); err != nil {
 		return err
 	}
-	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go, Pace: s.pace}
+	s.outside = room.Outside{Now: s.loop.Now, Post: s.loop.Post, Go: s.running.Go}
 	s.sessions.Memory = session.NewMemory(held, func() { s.loop.Post(s.relieve) })
 	s.sessions.Spool = new(hub.Spool)
 	s.sessions.Congestion = &session.Congestion{Sessions: s.chatSessions, Blocks: s.logCongestion}

@@ -113,13 +113,7 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 	case Switch:
 		s.switched(a.Verb)
 	case Page, Search:
-		if r.Err != nil {
-			r.Lines = []byte(proto.CmdUnsupported)
-			if !s.broken { // otherwise the peer has cancelled it
-				s.stats.Unanswered.Add(1)
-			}
-		}
-		s.out.fill(s.place, r.Lines)
+		s.out.fill(s.place, s.found(a, r))
 		s.place = nil
 	case Nothing, Leave:
 	}

@@ -1,5 +1,7 @@
 package session
 
+import "math"
+
 // Memory limits the bytes that all sessions of a server hold for their peers (P-74).
 // Unsent answers and private messages, the queues themselves, unhandled input, requests that
 // wait for a reply and inboxes count, by their capacity. The owner of the sessions owns the
@@ -90,11 +92,20 @@ func (m *Memory) unshare(lines []byte) {
 	}
 }
 
-// IsMemoryShort reports whether little more output would make [Memory.Relieve] disconnect somebody.
-// Inboxes count only up to their half, because they lose the rest first.
-func (l *Life) IsMemoryShort() bool {
-	m := l.limits.Memory
-	return m != nil && m.held-max(m.inboxes-m.limit/2, 0) > m.limit-m.limit/8
+// leastAnswer is the size to which an answer of the history may always grow. The kernel takes that
+// much at once.
+const leastAnswer = 16 << 10
+
+// forAnswer returns how many bytes the next answer of the history may have. Each gets a quarter of what
+// is free, and a quarter of the limit is kept for other output. So a crowd that asks for long pages
+// does not make [Memory.Relieve] disconnect anybody. Inboxes count only up to their half, because they
+// lose the rest first.
+func (m *Memory) forAnswer() int {
+	if m == nil {
+		return math.MaxInt
+	}
+	held := m.held - max(m.inboxes-m.limit/2, 0)
+	return max((m.limit-m.limit/4-held)/4, leastAnswer)
 }
 
 // account reports the memory held for this peer to Memory.

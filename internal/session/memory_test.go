@@ -73,9 +73,6 @@ func TestMemoryLimitOfInboxes(t *testing.T) {
 	if dropped == 0 {
 		t.Error("no inbox lost anything")
 	}
-	if talker.IsMemoryShort() {
-		t.Error("answers would be paced, although that empties no inbox")
-	}
 	for _, p := range append(inSync, small) {
 		p.send("inbox\n")
 		lines := strings.Split(strings.TrimSuffix(p.heard(), "\n"), "\n")

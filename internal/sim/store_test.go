@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"parley/proto"
@@ -90,7 +89,7 @@ func (s *store) Turn(ctx context.Context, _ proto.Verb) (func(), error) {
 		return nil, err
 	}
 	s.turns++
-	return sync.OnceFunc(func() { s.turns-- }), nil
+	return func() { s.turns-- }, nil
 }
 
 // Page is a page of all.

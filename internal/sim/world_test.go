@@ -114,7 +114,6 @@ func (w *world) start() {
 		Now:  func() time.Time { return w.now },
 		Post: func(f func()) { w.posted = append(w.posted, f) },
 		Go:   func(f func()) { w.outside = append(w.outside, f) },
-		Pace: func(_ time.Duration, f func()) { w.outside = append(w.outside, f) },
 	}, w.store)
 	w.opts.Memory = session.NewMemory(cmp.Or(w.memory, math.MaxInt), func() { w.posted = append(w.posted, w.relieve) })
 	w.note()
