@@ -11,8 +11,8 @@ import { Disconnected, pauseAfter, Wire } from "./wire.js";
 /** The number of messages in one request for history. */
 const pageSize = 100;
 
-/** After this many blocks of missed messages, the others load only when the user scrolls up. */
-const maxBlocks = 5;
+/** Further missed messages load only when the user scrolls up. */
+const maxMissed = 5000;
 
 /** Milliseconds until the next request for older messages, if the server has refused one. */
 const refusedPause = 2000;
@@ -144,8 +144,8 @@ export class Session {
     // Only the newest messages would leave a hole behind those without an ID.
     const shown = chat.room.messages.findLast((m) => m.state === "sent");
     const first = chat.room.newest === 0 && !shown;
-    for (let more = !first, blocks = 0; more; blocks++) {
-      if (blocks === maxBlocks) {
+    for (let more = !first, missed = 0; more;) {
+      if (missed >= maxMissed) {
         last = await this.#loadNewest(from, true);
         break;
       }
@@ -160,6 +160,7 @@ export class Session {
       chat.gapNext ||= line.gap || line.kind !== "block"; // the server may have no time for this request
       chat.addHistory(block, from);
       last = block.at(-1)?.id ?? last;
+      for (const { text } of block) missed += Math.max(1, text.length / 1000);
       // In a busy room there is always another one, but soon the live messages continue the block.
       more = block.length > 0 && !this.#deferred?.some(({ id }) => id > 0 && id <= last);
       if (block.length === 0 && line.gap && (await this.#wentBack(last))) last = await this.#loadNewest(last);

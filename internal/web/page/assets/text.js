@@ -48,7 +48,7 @@ export function pieces(text, visible = text.length) {
   return found;
 }
 
-/** Characters of a long text that are visible until the user asks for all. */
+/** Visible characters of a long text. */
 const folded = 1000;
 
 /** Long texts in one view share this many characters, but each gets minFolded (decision 54). */
@@ -94,7 +94,7 @@ function ordinaryPart(text, most = maxUnusual) {
   return text;
 }
 
-/** For each run of a script, a browser may look for a font for one new character (decision 54). */
+/** For each run of a script, a browser may look for a font (decision 54). */
 const runs = /[\u4e00-\u9fff]+|[\uac00-\ud7a3]+|[^ -\u06ff]/gu;
 /** Characters of the latest runs. Each run adds at most one, because the browser still knows no font for the others. */
 const familiar = new Set();

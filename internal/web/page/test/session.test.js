@@ -264,8 +264,19 @@ test("older history replaces the messages that have lost their IDs", async () =>
 test("after too many missed messages, none without an ID hides that older ones can load", async () => {
   await greet(["history 0"], { live: [line(0, "bob", "alone")] });
   await greetAgain(["history 1", line(1, "bob", "missed")]);
-  for (const id of [2, 3, 4, 5, 99]) await socket.receive("history 1", line(id, "bob", `missed ${id}`));
-  assert.deepEqual(texts(), ["missed 99"]);
+  for (let from = 2; from < 5000; from += 1000) {
+    await socket.receive("history 1000", ...Array.from({ length: 1000 }, (_, i) => line(from + i, "bob", "missed")));
+  }
+  await socket.receive("history 1", line(9999, "bob", "newest"));
+  assert.deepEqual(texts(), ["newest"]);
+});
+
+test("short blocks do not end a catch-up early (P-74)", async () => {
+  await greet(["history 1", line(1, "bob", "seen")]);
+  await greetAgain(["history 1", line(2, "bob", "missed")]);
+  for (let id = 3; id <= 20; id++) await socket.receive("history 1", line(id, "bob", "missed"));
+  await socket.receive("history 0");
+  assert.equal(texts().length, 20);
 });
 
 test("our own message can have the gap", async () => {
@@ -413,7 +424,7 @@ test("private messages are shown at once, even if the connection is lost before 
 test("after a long absence the newest messages load first, and others when the user scrolls up", async () => {
   await greet(["history 1", line(11, "bob", "seen")]);
   await greetAgain(["history 1", line(12, "bob", "12")]);
-  for (let id = 13; id <= 16; id++) await socket.receive("history 1", line(id, "bob", `${id}`));
+  for (let id = 13; id <= 17; id++) await socket.receive("history 1", line(id, "bob", "x".repeat(1_000_000)));
   assert.equal(socket.sent.at(-1), "history 100");
   await socket.receive("history 2", line(98, "bob", "98"), line(99, "bob", "99"));
   assert.ok(session.ready && !chat.room.complete);
