@@ -369,6 +369,27 @@ func TestRefusedFirstHistory(t *testing.T) {
 	})
 }
 
+// Short blocks can use up the budget of requests. The catch-up waits for it, as long as that helps.
+//
+// Rules: P-74, P-76
+func TestCatchUpWaitsForTheBudget(t *testing.T) {
+	const (
+		help, login = "> help|supported stamp history|", "|> login ann|loginok|> users|users ann"
+		at, tooMany = " 2026-11-22T16:49:00.123Z msg bob hi|", "cmderr too many requests"
+		first       = help + "> history 1|history 0|> stamp|modeok|> history since 0|history 0" + login + "|close"
+		second      = help + "> stamp|modeok|> history since 0|history 1|@5" + at + "> history since 5|" + tooMany + "|> stamp|modeok|> history since 5|"
+	)
+	for rest, wantGap := range map[string]bool{"history 1|@6" + at + "> history since 6|history 0": false, tooMany: true} {
+		run(t, []string{first, second + rest + login}, func(t *testing.T, u *uplink.Uplink) {
+			next[client.Message](t, u)
+			if _, gap := (<-u.Events()).(uplink.Gap); gap != wantGap {
+				t.Errorf("gap is %v", gap)
+			}
+			reach(t, u, uplink.Online)
+		})
+	}
+}
+
 // After Ctrl+Z, the timer of a poll and the lines of that pause arrive together.
 func TestTimeoutLosesNoWaitingMessage(t *testing.T) {
 	run(t, []string{greeting + "|> users|just too late|privmsg bob psst"}, func(t *testing.T, u *uplink.Uplink) {

@@ -149,8 +149,25 @@ func (v *visit) catchUp(ctx context.Context) (gap bool, err error) {
 	if err := v.resumeFormer(ctx); err != nil {
 		return true, err
 	}
-	gap, err = v.conn.CatchUp(ctx, v.last.ID, v.deliver)
+	gap, err = v.fetchMissed(ctx)
 	return gap || first, err
+}
+
+// fetchMissed waits for the budget of requests (P-76), as long as each attempt brings messages.
+// If the server's memory is short, a catch-up needs many requests (P-74).
+func (v *visit) fetchMissed(ctx context.Context) (gap bool, err error) {
+	for {
+		from := v.last.ID
+		lost, err := v.conn.CatchUp(ctx, from, v.deliver)
+		if gap = gap || lost; !errors.Is(err, client.ErrTooManyRequests) || v.last.ID == from {
+			return gap, err
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return gap, ctx.Err()
+		}
+	}
 }
 
 // resumeFormer returns to the former place if this server has that message. Then the previous one
