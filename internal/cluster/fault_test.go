@@ -354,7 +354,7 @@ func TestForeignWordsInTheStream(t *testing.T) {
 func history(t testing.TB, r *cluster.Room, p proto.Page) string {
 	t.Helper()
 	settle(r)
-	page, err := r.History().Page(context.Background(), nil, p, r.History().Newest())
+	page, err := r.History().Page(context.Background(), proto.MaxBlock, p, r.History().Newest())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -107,7 +107,7 @@ func fitting(entries []Entry) uint64 {
 
 // Before returns the newest n messages with IDs smaller than id. They may take n+1 blocks, because
 // the block of id may have none of them.
-func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message, error) {
+func (a archive) Before(ctx context.Context, id int64, n, maxBytes int) ([]history.Message, error) {
 	var first int64
 	if a.room.opts.Do(func() { first = a.room.first }); id <= first {
 		return nil, nil // the log begins there
@@ -119,7 +119,7 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 	}
 	var newer []history.Message
 	var floor uint64 // no read begins below it before the blocks above it are read
-	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < proto.MaxBlock; {
+	for to := min(sequenceOf(p.has.FirstID, id), p.has.Last); to >= p.has.First && to > 0 && len(newer) < n && p.size < maxBytes; {
 		from, size := max(p.has.First, to-min(to, uint64(n+1), p.fit)+1), p.size
 		if to >= floor {
 			from = max(from, floor)
@@ -139,13 +139,13 @@ func (a archive) Before(ctx context.Context, id int64, n int) ([]history.Message
 }
 
 // After returns the oldest n messages with IDs greater than id.
-func (a archive) After(ctx context.Context, id int64, n int) ([]history.Message, error) {
+func (a archive) After(ctx context.Context, id int64, n, maxBytes int) ([]history.Message, error) {
 	p, cancel, err := a.open(ctx)
 	defer cancel()
 	if err != nil {
 		return nil, err
 	}
-	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < proto.MaxBlock; {
+	for from := max(1, p.has.First, sequenceOf(p.has.FirstID, id)); from <= p.has.Last && len(p.found) < n && p.size < maxBytes; {
 		if from, err = p.read(from, min(from+uint64(n), p.has.Last), id, math.MaxInt64); err != nil {
 			return nil, err
 		}

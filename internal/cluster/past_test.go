@@ -25,7 +25,7 @@ func TestCancelledQueriesLeaveNoConsumers(t *testing.T) {
 	}
 	for wait := 100 * time.Microsecond; wait < 100*time.Millisecond; wait += wait / 4 {
 		ctx, cancel := context.WithTimeout(t.Context(), wait)
-		_, _ = one.History().Page(ctx, nil, proto.Page{N: 100}, one.History().Newest())
+		_, _ = one.History().Page(ctx, proto.MaxBlock, proto.Page{N: 100}, one.History().Newest())
 		cancel()
 	}
 	if n := one.Consumers(); n > 2 { // the node's own, and perhaps one that it has replaced
@@ -114,6 +114,11 @@ func TestPageReadsLittle(t *testing.T) {
 			got := history(t, one, page)
 			if read := sentBy(t, nats) - before; read > (lines+min(14*lines, more))*size || !strings.HasPrefix(got, fmt.Sprintln("history", lines)) {
 				t.Errorf("%+v: %d bytes for %.20q", page, read, got)
+			}
+			before = sentBy(t, nats)
+			short, err := one.History().Page(t.Context(), size, page, one.History().Newest())
+			if read := sentBy(t, nats) - before; err != nil || read > 2*more*size || !strings.HasPrefix(string(short), "history 1\n") {
+				t.Errorf("%+v with little room: %d bytes for %.20q, %v", page, read, short, err)
 			}
 		}
 	}
@@ -207,7 +212,7 @@ func TestOlderMessagesWhilePartitioned(t *testing.T) {
 			t.Errorf("%+v: got %q", page, got)
 		}
 	}
-	if got, err := one.History().Page(t.Context(), nil, proto.Page{Range: proto.Before, ID: newest, N: 10}, newest); err == nil {
+	if got, err := one.History().Page(t.Context(), proto.MaxBlock, proto.Page{Range: proto.Before, ID: newest, N: 10}, newest); err == nil {
 		t.Errorf("got %q", got)
 	}
 }

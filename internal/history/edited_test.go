@@ -62,15 +62,15 @@ func TestEditedByHand(t *testing.T) {
 	for _, lines := range []int{1, 1000} {
 		h := open(t, history.Options{File: file, MemoryLines: lines}).h
 		must(t, h.Disk().Err)
-		search, err := h.Search(t.Context(), nil, []byte("word"), h.Newest(), func() {})
+		search, err := h.Search(t.Context(), proto.MaxBlock, []byte("word"), h.Newest(), func() {})
 		if err != nil {
 			t.Fatal(err)
 		}
-		page, err := h.Page(t.Context(), nil, proto.Page{N: 100}, h.Newest())
+		page, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{N: 100}, h.Newest())
 		if err != nil {
 			t.Fatal(err)
 		}
-		since, err := h.Page(t.Context(), nil, proto.Page{Range: proto.Since, N: 100}, h.Newest())
+		since, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{Range: proto.Since, N: 100}, h.Newest())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -304,7 +304,7 @@ func TestFutureIsPruned(t *testing.T) {
 			_, saved := h.Store(fmt.Appendf(nil, "msg bob %d\n", restart), 1)
 			saved.Stored()
 			synctest.Sleep(history.PruneEvery + time.Second)
-			block, err := h.Page(t.Context(), nil, proto.Page{N: 1000}, h.Newest())
+			block, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{N: 1000}, h.Newest())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -339,7 +339,7 @@ func TestPastIsNotPruned(t *testing.T) {
 			_, saved := h.Store(fmt.Appendf(nil, "msg bob %s\n", start.text), 1)
 			saved.Stored()
 			synctest.Sleep(2 * history.PruneEvery)
-			block, err := h.Page(t.Context(), nil, proto.Page{N: 10}, h.Newest())
+			block, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{N: 10}, h.Newest())
 			if _, lines, _ := strings.Cut(string(block), "\n"); err != nil || !strings.HasPrefix(texts(lines), "yesterday") {
 				t.Errorf("%s: %q, %v", start.text, lines, err)
 			}

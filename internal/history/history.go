@@ -33,10 +33,10 @@ func (m *Message) Parts() (sender, text string) {
 // Archive has all messages, also those that a [History] no longer has in memory.
 type Archive interface {
 	// Before returns the newest n messages with IDs smaller than id, After the oldest n
-	// with greater ones. Both return them oldest first, and may return fewer if they fill
-	// a block.
-	Before(ctx context.Context, id int64, n int) ([]Message, error)
-	After(ctx context.Context, id int64, n int) ([]Message, error)
+	// with greater ones. Both return them oldest first, and may return fewer if they exceed
+	// size bytes.
+	Before(ctx context.Context, id int64, n, size int) ([]Message, error)
+	After(ctx context.Context, id int64, n, size int) ([]Message, error)
 	// Lost returns the newest ID that the archive may have dropped.
 	Lost(ctx context.Context) int64
 }

@@ -71,7 +71,7 @@ func (m *model) say(texts ...string) (saved interface{ Stored() bool }) {
 // page asks for a page and returns it without its first line, which is apart.
 func (m *model) page(p proto.Page) (head, lines string) {
 	m.t.Helper()
-	block, err := m.h.Page(context.Background(), nil, p, m.h.Newest())
+	block, err := m.h.Page(context.Background(), proto.MaxBlock, p, m.h.Newest())
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -134,8 +134,20 @@ func TestPagesAreThoseOfAPlainList(t *testing.T) {
 			if want := fmt.Sprintf("history %d", strings.Count(got, "\n")); head != want {
 				t.Fatalf("%+v: %q, want %q", p, head, want)
 			}
+			m.checkShortPage(p, 1+rng.IntN(1000))
 		}
 		m.h.Close(context.Background())
+	}
+}
+
+// checkShortPage expects a page without a hole if it has room for only size bytes (P-74).
+func (m *model) checkShortPage(p proto.Page, size int) {
+	m.t.Helper()
+	block, err := m.h.Page(context.Background(), size, p, m.h.Newest())
+	_, got, _ := strings.Cut(string(block), "\n")
+	p.N = min(p.N, max(1, strings.Count(got, "\n")))
+	if want := m.want(p); err != nil || got != want || p.N > 1 && len(got) > size {
+		m.t.Fatalf("%+v in %d bytes: %v\n%s\nwant\n%s", p, size, err, got, want)
 	}
 }
 
@@ -179,7 +191,7 @@ func TestGap(t *testing.T) {
 			t.Errorf("since %d: %q, want %q", test.since-first, head, test.want)
 		}
 	}
-	if _, err := m.h.Search(t.Context(), nil, []byte("one"), first, func() {}); err == nil {
+	if _, err := m.h.Search(t.Context(), proto.MaxBlock, []byte("one"), first, func() {}); err == nil {
 		t.Error("a search without a file has an answer")
 	}
 	m.say("three", "four")
@@ -273,7 +285,7 @@ func TestSearch(t *testing.T) {
 		"pay 500":         "7",
 		"⚠️ hotel":        "8",
 	} {
-		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest(), func() {})
+		block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte(words), m.h.Newest(), func() {})
 		if err != nil {
 			t.Errorf("%q: %v", words, err)
 			continue

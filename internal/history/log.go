@@ -204,7 +204,7 @@ func (l *Log) load() error {
 		l.log.Warn("the history file is from the future: this clock was or is wrong; new messages get its time",
 			"file", l.opts.File, "newest", formatTime(at))
 	}
-	found, err := l.file.newest(context.Background(), newest+1, l.memory.maxLines, l.memory.maxBytes)
+	found, err := l.file.Before(context.Background(), newest+1, l.memory.maxLines, l.memory.maxBytes)
 	for _, m := range found {
 		l.memory.add(&batch{first: m.Stamp.ID, n: 1, wire: m.Line, time: m.Stamp.Time, place: archived})
 	}
@@ -247,12 +247,12 @@ func (l *Log) Disk() Disk {
 }
 
 // Page is [History.Page] without messages that an operator has erased from the file.
-func (l *Log) Page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error) {
+func (l *Log) Page(ctx context.Context, size int, p proto.Page, newest int64) ([]byte, error) {
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
 		if err := l.forgetErased(ctx); err != nil {
-			return dst, err
+			return nil, err
 		}
-		return l.page(ctx, dst, p, newest)
+		return l.page(ctx, size, p, newest)
 	})
 }
 
@@ -280,17 +280,17 @@ func (l *Log) forgetErased(ctx context.Context) error {
 // search waits. A client that has closed would stay a member during all its searches (P-11).
 const settleTime = 250 * time.Millisecond
 
-// Search answers search from the messages up to newest (P-84). It appends the whole
-// block to dst. The caller has a [History.Turn], which a slow search ends early with done. The
+// Search answers search from the messages up to newest (P-84). The block has at most size
+// bytes, or one message. The caller has a [History.Turn], which a slow search ends early with done. The
 // error is that of the file, or of ctx.
-func (l *Log) Search(ctx context.Context, dst, words []byte, newest int64, done func()) ([]byte, error) {
+func (l *Log) Search(ctx context.Context, size int, words []byte, newest int64, done func()) ([]byte, error) {
 	if l.file == nil {
-		return l.History.Search(ctx, dst, words, newest, done)
+		return l.History.Search(ctx, size, words, newest, done)
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
 		queue, stored := l.await(ctx, newest)
 		if err := l.file.askDisk(ctx); err != nil {
-			return dst, err
+			return nil, err
 		}
 		var waiting, older []Message
 		err := l.turns.quickOrSlow(ctx, done, func(ctx context.Context) (err error) {
@@ -303,10 +303,10 @@ func (l *Log) Search(ctx context.Context, dst, words []byte, newest int64, done 
 			return err
 		})
 		if err != nil {
-			return dst, err
+			return nil, err
 		}
-		found := fit(append(waiting, older...), proto.MaxFound)
-		return appendMessages(proto.AppendSearch(dst, len(found)), found), nil
+		found := fit(append(waiting, older...), proto.MaxFound, size)
+		return appendMessages(proto.AppendSearch(nil, len(found)), found), nil
 	})
 }
 

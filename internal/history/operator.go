@@ -18,7 +18,7 @@ import (
 func Export(ctx context.Context, name string, each func(Message) error) error {
 	return reading(name, func(f *file) error {
 		for last := int64(0); ; {
-			page, err := betweenCommits(func() ([]Message, error) { return f.After(ctx, last, proto.MaxPage) })
+			page, err := betweenCommits(func() ([]Message, error) { return f.After(ctx, last, proto.MaxPage, proto.MaxBlock) })
 			if err != nil || len(page) == 0 {
 				return err
 			}

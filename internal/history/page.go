@@ -14,16 +14,16 @@ import (
 var ErrUnreachable = errors.New("older messages cannot be reached at the moment")
 
 // Page answers history from the messages up to newest, which
-// [History.Newest] returned at the moment that the answer is for. It appends the whole
-// block to dst. The caller has a [History.Turn]. The error is that of the archive, or of
+// [History.Newest] returned at the moment that the answer is for. The block has at most
+// size bytes, or one message. The caller has a [History.Turn]. The error is that of the archive, or of
 // ctx.
-func (h *History) Page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error) {
-	return h.look(ctx, func(ctx context.Context) ([]byte, error) { return h.page(ctx, dst, p, newest) })
+func (h *History) Page(ctx context.Context, size int, p proto.Page, newest int64) ([]byte, error) {
+	return h.look(ctx, func(ctx context.Context) ([]byte, error) { return h.page(ctx, size, p, newest) })
 }
 
 // Search fails: only a [Log] can search.
-func (h *History) Search(_ context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
-	return dst, errors.New("only a history file can be searched")
+func (h *History) Search(_ context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+	return nil, errors.New("only a history file can be searched")
 }
 
 // look bounds a look, and logs that the archive cannot be read. A
@@ -55,7 +55,7 @@ func (h *History) mayComplain() bool {
 	return (last == nil || now.Sub(*last) >= time.Minute) && h.complained.CompareAndSwap(last, &now)
 }
 
-func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error) {
+func (h *History) page(ctx context.Context, size int, p proto.Page, newest int64) ([]byte, error) {
 	after, before, since := int64(0), newest+1, p.Range == proto.Since
 	if since {
 		after = p.ID
@@ -63,7 +63,7 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 		before = min(before, p.ID)
 	}
 	if after > newest {
-		return proto.AppendHistory(dst, 0, true), nil // nobody has given this ID
+		return proto.AppendHistory(nil, 0, true), nil // nobody has given this ID
 	}
 	// Memory comes first: what it has dropped by then is in the archive, or lost.
 	h.mu.Lock()
@@ -78,13 +78,13 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 	var err error
 	switch {
 	case h.archive == nil:
-	case !since && len(found) < p.N && len(fit(found, p.N)) == len(found):
-		older, err = h.archive.Before(ctx, min(before, oldest), p.N-len(found))
+	case !since && len(found) < p.N && len(fit(found, p.N, size)) == len(found):
+		older, err = h.archive.Before(ctx, min(before, oldest), p.N-len(found), size)
 		if errors.Is(err, ErrUnreachable) && (len(found) > 0 || p.Range == proto.Newest) {
 			err = nil // only an empty block of older messages claims that the history starts here
 		}
 	case since && after+1 < oldest && !complete:
-		older, err = h.archive.After(ctx, after, p.N)
+		older, err = h.archive.After(ctx, after, p.N, size)
 		older = slices.DeleteFunc(older, func(m Message) bool { return m.Stamp.ID >= min(before, oldest) })
 		if errors.Is(err, ErrUnreachable) { // Lost would not tell if the archive were back by now
 			lost, err = proto.MaxID, nil
@@ -94,28 +94,27 @@ func (h *History) page(ctx context.Context, dst []byte, p proto.Page, newest int
 		err = cmp.Or(err, ctx.Err()) // a timeout is no gap
 	}
 	if err != nil {
-		return dst, err
+		return nil, err
 	}
 	found = slices.Concat(older, found)
 	if since {
-		found = fit(found, p.N)
+		found = fit(found, p.N, size)
 	} else {
 		slices.Reverse(found) // the newest have priority
-		found = fit(found, p.N)
+		found = fit(found, p.N, size)
 		slices.Reverse(found)
 	}
 	h.mu.Lock()
 	gap := since && after < max(lost, h.memory.lost)
 	h.mu.Unlock()
-	return appendMessages(proto.AppendHistory(dst, len(found), gap), found), nil
+	return appendMessages(proto.AppendHistory(nil, len(found), gap), found), nil
 }
 
-// fit returns the first n messages, or fewer if they exceed a block, but at least one.
-func fit(found []Message, n int) []Message {
+// fit returns the first n messages, or fewer if they exceed size bytes, but at least one.
+func fit(found []Message, n, size int) []Message {
 	found = found[:min(len(found), n)]
-	size := 0
 	for i := range found {
-		if size += found[i].size(); size > proto.MaxBlock && i > 0 {
+		if size -= found[i].size(); size < 0 && i > 0 {
 			return found[:i]
 		}
 	}

@@ -95,7 +95,7 @@ func TestSearchOfALongQueue(t *testing.T) {
 			m.say(fmt.Sprint("word ", i, strings.Repeat(".", 16_000)))
 			want = m.all[i].line + want
 		}
-		if got, err := m.h.Search(t.Context(), nil, []byte("word"), m.h.Newest(), func() {}); string(got) != "search 12\n"+want {
+		if got, err := m.h.Search(t.Context(), proto.MaxBlock, []byte("word"), m.h.Newest(), func() {}); string(got) != "search 12\n"+want {
 			t.Errorf("%.80q, %v", got, err)
 		}
 	})
@@ -106,7 +106,7 @@ func TestCancelledQueryDoesNotBegin(t *testing.T) {
 	m := open(t, history.Options{})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if block, err := m.h.Page(ctx, nil, proto.Page{N: 1}, m.h.Newest()); err == nil {
+	if block, err := m.h.Page(ctx, proto.MaxBlock, proto.Page{N: 1}, m.h.Newest()); err == nil {
 		t.Errorf("it has the answer %q", block)
 	}
 }

@@ -49,20 +49,16 @@ func lineOf(sender string, text []byte) []byte {
 }
 
 // Before is for [Archive].
-func (f *file) Before(ctx context.Context, id int64, n int) ([]Message, error) {
-	return f.newest(ctx, id, n, proto.MaxBlock)
-}
-
-func (f *file) newest(ctx context.Context, before int64, n, maxBytes int) ([]Message, error) {
-	found, err := f.query(ctx, maxBytes, "SELECT id, at, sender, text FROM message WHERE id < ? AND id > 0 ORDER BY id DESC LIMIT ?",
+func (f *file) Before(ctx context.Context, before int64, n, size int) ([]Message, error) {
+	found, err := f.query(ctx, size, "SELECT id, at, sender, text FROM message WHERE id < ? AND id > 0 ORDER BY id DESC LIMIT ?",
 		min(before, proto.MaxID+1), n)
 	slices.Reverse(found)
 	return found, err
 }
 
 // After is for [Archive].
-func (f *file) After(ctx context.Context, id int64, n int) ([]Message, error) {
-	return f.query(ctx, proto.MaxBlock, "SELECT id, at, sender, text FROM message WHERE id > ? AND id <= ? ORDER BY id LIMIT ?",
+func (f *file) After(ctx context.Context, id int64, n, size int) ([]Message, error) {
+	return f.query(ctx, size, "SELECT id, at, sender, text FROM message WHERE id > ? AND id <= ? ORDER BY id LIMIT ?",
 		max(id, 0), int64(proto.MaxID), n)
 }
 
@@ -193,7 +189,7 @@ func isWord(r rune) bool {
 func searchQueue(ctx context.Context, queue []*batch, words string, newest int64, ranked int) (found []Message, _ error) {
 	for _, group := range slices.Backward(groupsOf(queue)) {
 		more, err := searchGroup(ctx, group, words, newest, ranked)
-		if found = append(found, more...); err != nil || len(fit(found, proto.MaxFound)) < len(found) {
+		if found = append(found, more...); err != nil || len(fit(found, proto.MaxFound, proto.MaxBlock)) < len(found) {
 			return found, err
 		}
 	}

@@ -142,7 +142,7 @@ func TestPrunedIsAGap(t *testing.T) {
 		file, first := newFile(t), int64(0)
 		look := func(h *history.Log, when string, ids int64) {
 			for id := first - 1; id <= first+4; id++ {
-				block, err := h.Page(context.Background(), nil, proto.Page{Range: proto.Since, ID: id, N: 10}, h.Newest())
+				block, err := h.Page(context.Background(), proto.MaxBlock, proto.Page{Range: proto.Since, ID: id, N: 10}, h.Newest())
 				head, lines, _ := strings.Cut(string(block), "\n")
 				kept := first + 5 - ids // the oldest
 				if gap := strings.HasSuffix(head, " gap"); err != nil || gap != (id < kept-1) {
@@ -185,13 +185,13 @@ func TestSearchFindsTheNewest(t *testing.T) {
 		m := open(t, history.Options{File: newFile(t)})
 		for i := range 20 {
 			m.say(fmt.Sprint("word", i))
-			block, err := m.h.Search(context.Background(), nil, fmt.Appendf(nil, "word%d", i), m.h.Newest(), func() {})
+			block, err := m.h.Search(context.Background(), proto.MaxBlock, fmt.Appendf(nil, "word%d", i), m.h.Newest(), func() {})
 			if err != nil || !bytes.HasPrefix(block, []byte("search 1\n")) {
 				t.Fatalf("word %d: %q, %v", i, block, err)
 			}
 		}
 		many := strings.Repeat("word1 x,", 2000)
-		if block, err := m.h.Search(context.Background(), nil, []byte(many), m.h.Newest(), func() {}); err != nil || string(block) != "search 0\n" {
+		if block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte(many), m.h.Newest(), func() {}); err != nil || string(block) != "search 0\n" {
 			t.Errorf("many words: %q, %v", block, err)
 		}
 	})
@@ -239,7 +239,7 @@ func TestRefusedByTheDisk(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 	since := func(h *history.Log, i int) string {
-		block, err := h.Page(context.Background(), nil, proto.Page{Range: proto.Since, ID: m.all[0].id + int64(i) - 1, N: 10}, h.Newest())
+		block, err := h.Page(context.Background(), proto.MaxBlock, proto.Page{Range: proto.Since, ID: m.all[0].id + int64(i) - 1, N: 10}, h.Newest())
 		head, lines, _ := strings.Cut(string(block), "\n")
 		return strings.TrimSpace(fmt.Sprint(strings.TrimPrefix(head, "history "), ": ", texts(lines), " ", err))
 	}

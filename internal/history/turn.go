@@ -23,7 +23,7 @@ const quickTime = 200 * time.Millisecond
 const slowWait = lookTime - quickTime - time.Second
 
 // slowHold is how long a slow search keeps its place if another one waits. That one then gets the
-// place in time, so a single client cannot make the server refuse it.
+// place in time, with a second left, whatever a single client does.
 const slowHold = slowWait - quickTime
 
 // errCostly ends a search that takes too long. Any client can cause that with a healthy file.

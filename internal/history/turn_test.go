@@ -78,7 +78,7 @@ func TestLogShrinks(t *testing.T) {
 		if !saved.Stored() {
 			t.Error("not kept")
 		}
-		if block, err := m.h.Search(context.Background(), nil, []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
+		if block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
 			t.Errorf("%q, %v", block, err)
 		}
 	})
@@ -122,7 +122,7 @@ func TestLookersLetTheLogShrink(t *testing.T) {
 				if err != nil {
 					return
 				}
-				_, _ = m.h.Page(ctx, nil, proto.Page{Range: proto.Since, N: proto.MaxPage}, m.h.Newest())
+				_, _ = m.h.Page(ctx, proto.MaxBlock, proto.Page{Range: proto.Since, N: proto.MaxPage}, m.h.Newest())
 				done()
 			}
 		})
@@ -314,7 +314,7 @@ func TestSearchOfCommonWords(t *testing.T) {
 		"common":      "a common word 9",
 		"rare common": "a common and rare word",
 	} {
-		block, err := m.h.Search(context.Background(), nil, []byte(words), m.h.Newest(), func() {})
+		block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte(words), m.h.Newest(), func() {})
 		_, lines, _ := strings.Cut(string(block), "\n")
 		if first, _, _ := strings.Cut(lines, "\n"); err != nil || !strings.HasSuffix(first, "msg alice "+want) {
 			t.Errorf("%s: first %q, want %q (%v)", words, first, want, err)
@@ -322,7 +322,7 @@ func TestSearchOfCommonWords(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := m.h.Search(ctx, nil, []byte("common"), m.h.Newest(), func() {}); err == nil {
+	if _, err := m.h.Search(ctx, proto.MaxBlock, []byte("common"), m.h.Newest(), func() {}); err == nil {
 		t.Error("a search that was called off has an answer")
 	}
 }
@@ -336,7 +336,7 @@ func TestSearchLeavesOutAWordThatDoesNotFit(t *testing.T) {
 		text = fmt.Sprint("w", i, " ", text)
 	}
 	m.say(text).Stored()
-	if block, err := m.h.Search(t.Context(), nil, []byte(text), m.h.Newest(), func() {}); !strings.HasPrefix(string(block), "search 1\n") {
+	if block, err := m.h.Search(t.Context(), proto.MaxBlock, []byte(text), m.h.Newest(), func() {}); !strings.HasPrefix(string(block), "search 1\n") {
 		t.Errorf("got %q, %v", block, err)
 	}
 }
@@ -353,7 +353,7 @@ func TestSearchWithAStuckDisk(t *testing.T) {
 		saved := m.say("the Wörd is on its way", "another")
 		search := func(newest int64) string {
 			began := time.Now()
-			found, err := m.h.Search(t.Context(), nil, []byte("WORD"), newest, func() {})
+			found, err := m.h.Search(t.Context(), proto.MaxBlock, []byte("WORD"), newest, func() {})
 			if took := time.Since(began); err != nil || took > 4*time.Second { // a change waits for 30 s
 				t.Errorf("%v after %v", err, took)
 			}
@@ -386,12 +386,14 @@ func TestSearchWithAStuckDisk(t *testing.T) {
 // brittle is an archive that fails on demand.
 type brittle struct{ fail func() error }
 
-func (b *brittle) Before(context.Context, int64, int) ([]history.Message, error) {
+func (b *brittle) Before(context.Context, int64, int, int) ([]history.Message, error) {
 	return nil, b.fail()
 }
 
-func (b *brittle) After(context.Context, int64, int) ([]history.Message, error) { return nil, b.fail() }
-func (b *brittle) Lost(context.Context) int64                                   { return 0 }
+func (b *brittle) After(context.Context, int64, int, int) ([]history.Message, error) {
+	return nil, b.fail()
+}
+func (b *brittle) Lost(context.Context) int64 { return 0 }
 
 // slow is an archive that cannot tell in time what it has lost.
 type slow struct{ brittle }
@@ -406,7 +408,7 @@ func TestTimeoutIsNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := history.New(&slow{brittle{func() error { return nil }}}, 10, 0, slog.New(slog.DiscardHandler))
 		h.Skip(100)
-		if got, err := h.Page(t.Context(), nil, proto.Page{Range: proto.Since, ID: 1, N: 1}, h.Newest()); err == nil {
+		if got, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{Range: proto.Since, ID: 1, N: 1}, h.Newest()); err == nil {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -418,7 +420,7 @@ func TestTimeoutIsNoGap(t *testing.T) {
 func TestUnreachableArchiveIsAGap(t *testing.T) {
 	h := history.New(&brittle{func() error { return history.ErrUnreachable }}, 10, 0, slog.New(slog.DiscardHandler))
 	h.Skip(100)
-	if got, err := h.Page(t.Context(), nil, proto.Page{Range: proto.Since, ID: 1, N: 1}, h.Newest()); string(got) != "history 0 gap\n" {
+	if got, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{Range: proto.Since, ID: 1, N: 1}, h.Newest()); string(got) != "history 0 gap\n" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
@@ -447,7 +449,7 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 			<-time.After(25 * time.Second)
 			log.Reset()
 			archive.fail = func() error { cancel(); return step.err }
-			if _, err := h.Page(step.ctx, nil, proto.Page{N: 1}, h.Newest()); !errors.Is(err, step.err) {
+			if _, err := h.Page(step.ctx, proto.MaxBlock, proto.Page{N: 1}, h.Newest()); !errors.Is(err, step.err) {
 				t.Errorf("step %d: %v, want %v", i, err, step.err)
 			}
 			if got := log.String(); !strings.Contains(got, step.says) || (got == "") != (step.says == "") {
@@ -463,7 +465,7 @@ func TestStallIsLogged(t *testing.T) {
 		var log bytes.Buffer
 		stall := func() error { <-time.After(time.Hour); return nil }
 		h := history.New(&brittle{stall}, 10, 0, slog.New(slog.NewTextHandler(&log, nil)))
-		_, _ = h.Page(t.Context(), nil, proto.Page{N: 1}, h.Newest())
+		_, _ = h.Page(t.Context(), proto.MaxBlock, proto.Page{N: 1}, h.Newest())
 		synctest.Wait()
 		if got := log.String(); !strings.Contains(got, "does not end") {
 			t.Errorf("the log has %q", got)
@@ -484,7 +486,7 @@ func TestSearchForALongLine(t *testing.T) {
 		}
 		m.say(strings.Join(words, " "), strings.Join(words[1:], " ")).Stored()
 		query := strings.Repeat("word0 ", 100) + strings.Join(words, " ") + " another"
-		block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
+		block, err := m.h.Search(t.Context(), proto.MaxBlock, []byte(query), m.h.Newest(), func() {})
 		if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
 			t.Errorf("%q, %v", head, err)
 		}
@@ -501,7 +503,7 @@ func TestSearchForALongWord(t *testing.T) {
 		for _, query := range []string{
 			strings.Repeat("a\u0903", 100), strings.Repeat("a\u19b0", 100), strings.Repeat("a\u1cf2", 32) + " b", "किताब",
 		} {
-			block, err := m.h.Search(t.Context(), nil, []byte(query), m.h.Newest(), func() {})
+			block, err := m.h.Search(t.Context(), proto.MaxBlock, []byte(query), m.h.Newest(), func() {})
 			if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
 				t.Errorf("%.4q: %q, %v", query, head, err)
 			}
@@ -531,7 +533,7 @@ func TestFullBlockNeedsNoArchive(t *testing.T) {
 	h := history.New(&brittle{func() error { return errors.New("it was asked") }}, 1000, 0, slog.New(slog.DiscardHandler))
 	h.Start(100)
 	h.Record(proto.Stamp{ID: 100}, bytes.Repeat([]byte("msg a "+strings.Repeat("x", 16000)+"\n"), 100), 100)
-	if _, err := h.Page(t.Context(), nil, proto.Page{N: 1000}, h.Newest()); err != nil {
+	if _, err := h.Page(t.Context(), proto.MaxBlock, proto.Page{N: 1000}, h.Newest()); err != nil {
 		t.Error(err)
 	}
 }

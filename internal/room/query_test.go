@@ -24,12 +24,12 @@ func (p *past) Turn(context.Context, proto.Verb) (done func(), err error) {
 	return func() { p.turns-- }, nil
 }
 
-func (*past) Page(_ context.Context, dst []byte, _ proto.Page, _ int64) ([]byte, error) {
-	return proto.AppendHistory(dst, 0, false), nil
+func (*past) Page(_ context.Context, _ int, _ proto.Page, _ int64) ([]byte, error) {
+	return proto.AppendHistory(nil, 0, false), nil
 }
 
-func (*past) Search(_ context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
-	return proto.AppendSearch(dst, 0), nil
+func (*past) Search(_ context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+	return proto.AppendSearch(nil, 0), nil
 }
 
 // A session returns its turn however it ends, whether its query waits or runs, and even
@@ -101,8 +101,8 @@ func (*crowded) Turn(context.Context, proto.Verb) (done func(), err error) {
 	return nil, context.DeadlineExceeded
 }
 
-func (*crowded) Page(ctx context.Context, dst []byte, _ proto.Page, _ int64) ([]byte, error) {
-	return dst, ctx.Err()
+func (*crowded) Page(ctx context.Context, _ int, _ proto.Page, _ int64) ([]byte, error) {
+	return nil, ctx.Err()
 }
 
 // TestNoTurnInTime has a member ask for the history when too many others do.
@@ -130,9 +130,9 @@ func TestNoTurnInTime(t *testing.T) {
 // endless is a past in which each search takes until it is cancelled.
 type endless struct{ past }
 
-func (*endless) Search(ctx context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
+func (*endless) Search(ctx context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
 	<-ctx.Done()
-	return dst, ctx.Err()
+	return nil, ctx.Err()
 }
 
 // A slow query does not hold the name of a peer that has sent EOF. It is refused only if a line

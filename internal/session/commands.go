@@ -113,7 +113,13 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 	case Switch:
 		s.switched(a.Verb)
 	case Page, Search:
-		s.out.fill(s.place, s.found(a, r))
+		if r.Err != nil {
+			r.Lines = []byte(proto.CmdUnsupported)
+			if !s.broken { // otherwise the peer has cancelled it
+				s.stats.Unanswered.Add(1)
+			}
+		}
+		s.out.fill(s.place, r.Lines)
 		s.place = nil
 	case Nothing, Leave:
 	}
@@ -366,7 +372,10 @@ func (s *Session) settled(now time.Time, a Ask, newest int64) (done bool) {
 	}
 	s.place = new(promise)
 	s.out.push(entry{place: s.place}, s.limits)
-	a.Kind, a.Newest = Page, newest
+	a.Kind, a.Newest, a.Size = Page, newest, s.limits.Memory.forAnswer()
+	if a.Size < proto.MaxBlock {
+		s.stats.Shortened.Add(1)
+	}
 	if a.Verb == proto.Search {
 		a.Kind = Search
 	}

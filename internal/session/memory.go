@@ -1,6 +1,6 @@
 package session
 
-import "math"
+import "parley/proto"
 
 // Memory limits the bytes that all sessions of a server hold for their peers (P-74).
 // Unsent answers and private messages, the queues themselves, unhandled input, requests that
@@ -102,10 +102,10 @@ const leastAnswer = 16 << 10
 // lose the rest first.
 func (m *Memory) forAnswer() int {
 	if m == nil {
-		return math.MaxInt
+		return proto.MaxBlock
 	}
 	held := m.held - max(m.inboxes-m.limit/2, 0)
-	return max((m.limit-m.limit/4-held)/4, leastAnswer)
+	return min(max((m.limit-m.limit/4-held)/4, leastAnswer), proto.MaxBlock)
 }
 
 // account reports the memory held for this peer to Memory.

@@ -338,3 +338,21 @@ func TestChainAgreesWithASlice(t *testing.T) {
 		}
 	}
 }
+
+// Idle inboxes lose their oldest messages first, so they must not make every answer short.
+//
+// Rules: P-74
+func TestRoomForAnswers(t *testing.T) {
+	const mib = 1 << 20
+	for _, test := range []struct{ held, inboxes, want int }{
+		{0, 0, mib},
+		{46 * mib, 0, mib / 2},
+		{60 * mib, 0, leastAnswer},
+		{60 * mib, 60 * mib, mib},
+	} {
+		m := &Memory{limit: 64 * mib, held: test.held, inboxes: test.inboxes}
+		if got := m.forAnswer(); got != test.want {
+			t.Errorf("%+v: %d bytes", test, got)
+		}
+	}
+}

@@ -20,7 +20,7 @@ type Stats struct {
 	Blocks     atomic.Uint64             // blocks of connections (P-60)
 	Busy       atomic.Uint64             // private messages refused because their recipient is busy (P-71e)
 	Unanswered atomic.Uint64             // queries of the history that were refused
-	Shortened  atomic.Uint64             // answers to them that lost messages, because memory was short (P-74)
+	Shortened  atomic.Uint64             // queries with less than a full block, because memory was short (P-74)
 	InboxDrops atomic.Uint64             // messages dropped from full inboxes (P-54)
 	Logins     [numLogins]atomic.Uint64  // by result
 	Ended      [numReasons]atomic.Uint64 // sessions ended, by reason

@@ -93,7 +93,7 @@ func (s *store) Turn(ctx context.Context, _ proto.Verb) (func(), error) {
 }
 
 // Page is a page of all.
-func (s *store) Page(ctx context.Context, dst []byte, p proto.Page, newest int64) ([]byte, error) {
+func (s *store) Page(ctx context.Context, _ int, p proto.Page, newest int64) ([]byte, error) {
 	var found []entry
 	for _, k := range s.all {
 		if k.stamp.ID <= newest && (p.Range != proto.Since || k.stamp.ID > p.ID) && (p.Range != proto.Before || k.stamp.ID < p.ID) {
@@ -105,7 +105,7 @@ func (s *store) Page(ctx context.Context, dst []byte, p proto.Page, newest int64
 	} else if cut > 0 {
 		found = found[cut:]
 	}
-	dst = proto.AppendHistory(dst, len(found), false)
+	dst := proto.AppendHistory(nil, len(found), false)
 	for _, k := range found {
 		dst = append(proto.AppendStamp(dst, k.stamp), k.line...)
 	}
@@ -113,8 +113,8 @@ func (s *store) Page(ctx context.Context, dst []byte, p proto.Page, newest int64
 }
 
 // Search finds nothing.
-func (s *store) Search(ctx context.Context, dst, _ []byte, _ int64, _ func()) ([]byte, error) {
-	return proto.AppendSearch(dst, 0), ctx.Err()
+func (s *store) Search(ctx context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+	return proto.AppendSearch(nil, 0), ctx.Err()
 }
 
 // commit puts a group on disk, or fails to.
