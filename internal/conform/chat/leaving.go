@@ -124,7 +124,8 @@ func nameFreeInAnyState(t *conform.ServerT) {
 			publish(t, alice, t.Text("read this later"))
 		}},
 		{"Bob gets a private message.", func(bob *conform.Peer) {
-			inPrivate(t, []*conform.Peer{member(t, "for"+bob.Who), bob}, "")
+			carol := member(t, strings.Replace(bob.Who, "bob", "carol", 1)) // her name must not contain his
+			inPrivate(t, []*conform.Peer{carol, bob}, "")
 		}},
 		{"Bob begins a line that is too long.", func(bob *conform.Peer) {
 			bob.SendParts("msg " + longText(t, 2*limit))
