@@ -63,9 +63,9 @@ func (l *query) find(a session.Ask) {
 	m.out.Go(func() {
 		var r session.Reply
 		if a.Kind == session.Page {
-			r.Lines, r.Err = m.room.archive().Page(l.ctx, a.Size, a.Page, a.Newest)
+			r.Lines, r.Err = m.room.archive().Page(l.ctx, a.Budget, a.Page, a.Newest)
 		} else {
-			r.Lines, r.Err = m.room.archive().Search(l.ctx, a.Size, a.Words, a.Newest, done)
+			r.Lines, r.Err = m.room.archive().Search(l.ctx, a.Budget, a.Words, a.Newest, done)
 		}
 		m.out.Post(func() {
 			isAwaited := m.query == l

@@ -372,8 +372,8 @@ func (s *Session) settled(now time.Time, a Ask, newest int64) (done bool) {
 	}
 	s.place = new(promise)
 	s.out.push(entry{place: s.place}, s.limits)
-	a.Kind, a.Newest, a.Size = Page, newest, s.limits.Memory.forAnswer()
-	if a.Size < proto.MaxBlock {
+	a.Kind, a.Newest, a.Budget = Page, newest, s.limits.Memory.forAnswer()
+	if a.Budget < proto.MaxBlock {
 		s.stats.Shortened.Add(1)
 	}
 	if a.Verb == proto.Search {

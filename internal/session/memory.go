@@ -97,9 +97,9 @@ func (m *Memory) unshare(lines []byte) {
 const leastAnswer = 16 << 10
 
 // forAnswer returns how many bytes the next answer of the history may have. Each gets a quarter of what
-// is free, and a quarter of the limit is kept for other output. So a crowd that asks for long pages
-// does not make [Memory.Relieve] disconnect anybody. Inboxes count only up to their half, because they
-// lose the rest first.
+// is free, and a quarter of the limit is kept for other output. Otherwise a crowd that asks for long
+// pages would make [Memory.Relieve] disconnect readers. Inboxes count only up to their half, because
+// they lose the rest first.
 func (m *Memory) forAnswer() int {
 	if m == nil {
 		return proto.MaxBlock
