@@ -15,7 +15,7 @@ require (
 	github.com/creack/pty v1.1.25
 	github.com/dustin/go-humanize v1.1.0
 	github.com/ergochat/readline v0.1.3
-	github.com/gopacket/gopacket v1.8.1
+	github.com/gopacket/gopacket v1.8.2
 	github.com/nats-io/jwt/v2 v2.9.1
 	github.com/nats-io/nats-server/v2 v2.15.4
 	github.com/nats-io/nats.go v1.56.0
