@@ -73,7 +73,7 @@ func TestLogShrinks(t *testing.T) {
 		if !saved.Stored() {
 			t.Error("not kept")
 		}
-		if block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
+		if block, err := m.h.Search(context.Background(), []byte("last"), m.h.Newest(), func() {}); err != nil || !strings.HasPrefix(string(block), "search 1\n") {
 			t.Errorf("%q, %v", block, err)
 		}
 	})

@@ -62,7 +62,7 @@ func TestEditedByHand(t *testing.T) {
 	for _, lines := range []int{1, 1000} {
 		h := open(t, history.Options{File: file, MemoryLines: lines}).h
 		must(t, h.Disk().Err)
-		search, err := h.Search(t.Context(), proto.MaxBlock, []byte("word"), h.Newest(), func() {})
+		search, err := h.Search(t.Context(), []byte("word"), h.Newest(), func() {})
 		if err != nil {
 			t.Fatal(err)
 		}

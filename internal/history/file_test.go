@@ -374,7 +374,7 @@ func TestQueryWhileTheFileIsAway(t *testing.T) {
 	m.say("one").Stored()
 	must(t, os.Rename(file, file+".away"))
 	m.h.CloseReaders()
-	_, _ = m.h.Search(t.Context(), proto.MaxBlock, []byte("one"), m.h.Newest(), func() {})
+	_, _ = m.h.Search(t.Context(), []byte("one"), m.h.Newest(), func() {})
 	must(t, os.Rename(file+".away", file))
 	if !m.say("two").Stored() || len(readAll(t, m)) != 2 {
 		t.Errorf("the file is back: %v", m.h.Disk().Err)

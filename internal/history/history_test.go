@@ -191,7 +191,7 @@ func TestGap(t *testing.T) {
 			t.Errorf("since %d: %q, want %q", test.since-first, head, test.want)
 		}
 	}
-	if _, err := m.h.Search(t.Context(), proto.MaxBlock, []byte("one"), first, func() {}); err == nil {
+	if _, err := m.h.Search(t.Context(), []byte("one"), first, func() {}); err == nil {
 		t.Error("a search without a file has an answer")
 	}
 	m.say("three", "four")
@@ -285,7 +285,7 @@ func TestSearch(t *testing.T) {
 		"pay 500":         "7",
 		"⚠️ hotel":        "8",
 	} {
-		block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte(words), m.h.Newest(), func() {})
+		block, err := m.h.Search(context.Background(), []byte(words), m.h.Newest(), func() {})
 		if err != nil {
 			t.Errorf("%q: %v", words, err)
 			continue

@@ -280,12 +280,11 @@ func (l *Log) forgetErased(ctx context.Context) error {
 // search waits. A client that has closed would stay a member during all its searches (P-11).
 const settleTime = 250 * time.Millisecond
 
-// Search answers search from the messages up to newest (P-84). The block has at most size
-// bytes, or one message. The caller has a [History.Turn], which a slow search ends early with done. The
-// error is that of the file, or of ctx.
-func (l *Log) Search(ctx context.Context, size int, words []byte, newest int64, done func()) ([]byte, error) {
+// Search answers search from the messages up to newest (P-84). The caller has a
+// [History.Turn], which a slow search ends early with done. The error is that of the file, or of ctx.
+func (l *Log) Search(ctx context.Context, words []byte, newest int64, done func()) ([]byte, error) {
 	if l.file == nil {
-		return l.History.Search(ctx, size, words, newest, done)
+		return l.History.Search(ctx, words, newest, done)
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
 		queue, stored := l.await(ctx, newest)
@@ -305,7 +304,7 @@ func (l *Log) Search(ctx context.Context, size int, words []byte, newest int64, 
 		if err != nil {
 			return nil, err
 		}
-		found := fit(append(waiting, older...), proto.MaxFound, size)
+		found := fit(append(waiting, older...), proto.MaxFound, proto.MaxBlock)
 		return appendMessages(proto.AppendSearch(nil, len(found)), found), nil
 	})
 }

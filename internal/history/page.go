@@ -22,7 +22,7 @@ func (h *History) Page(ctx context.Context, size int, p proto.Page, newest int64
 }
 
 // Search fails: only a [Log] can search.
-func (h *History) Search(_ context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+func (h *History) Search(_ context.Context, _ []byte, _ int64, _ func()) ([]byte, error) {
 	return nil, errors.New("only a history file can be searched")
 }
 

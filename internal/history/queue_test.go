@@ -95,7 +95,7 @@ func TestSearchOfALongQueue(t *testing.T) {
 			m.say(fmt.Sprint("word ", i, strings.Repeat(".", 16_000)))
 			want = m.all[i].line + want
 		}
-		if got, err := m.h.Search(t.Context(), proto.MaxBlock, []byte("word"), m.h.Newest(), func() {}); string(got) != "search 12\n"+want {
+		if got, err := m.h.Search(t.Context(), []byte("word"), m.h.Newest(), func() {}); string(got) != "search 12\n"+want {
 			t.Errorf("%.80q, %v", got, err)
 		}
 	})

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"parley/internal/history"
-	"parley/proto"
 )
 
 // Of words that are common the newest come first; a search that is called off ends.
@@ -26,7 +25,7 @@ func TestSearchOfCommonWords(t *testing.T) {
 		"common":      "a common word 9",
 		"rare common": "a common and rare word",
 	} {
-		block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte(words), m.h.Newest(), func() {})
+		block, err := m.h.Search(context.Background(), []byte(words), m.h.Newest(), func() {})
 		_, lines, _ := strings.Cut(string(block), "\n")
 		if first, _, _ := strings.Cut(lines, "\n"); err != nil || !strings.HasSuffix(first, "msg alice "+want) {
 			t.Errorf("%s: first %q, want %q (%v)", words, first, want, err)
@@ -34,7 +33,7 @@ func TestSearchOfCommonWords(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := m.h.Search(ctx, proto.MaxBlock, []byte("common"), m.h.Newest(), func() {}); err == nil {
+	if _, err := m.h.Search(ctx, []byte("common"), m.h.Newest(), func() {}); err == nil {
 		t.Error("a search that was called off has an answer")
 	}
 }
@@ -48,7 +47,7 @@ func TestSearchLeavesOutAWordThatDoesNotFit(t *testing.T) {
 		text = fmt.Sprint("w", i, " ", text)
 	}
 	m.say(text).Stored()
-	if block, err := m.h.Search(t.Context(), proto.MaxBlock, []byte(text), m.h.Newest(), func() {}); !strings.HasPrefix(string(block), "search 1\n") {
+	if block, err := m.h.Search(t.Context(), []byte(text), m.h.Newest(), func() {}); !strings.HasPrefix(string(block), "search 1\n") {
 		t.Errorf("got %q, %v", block, err)
 	}
 }
@@ -65,7 +64,7 @@ func TestSearchWithAStuckDisk(t *testing.T) {
 		saved := m.say("the Wörd is on its way", "another")
 		search := func(newest int64) string {
 			began := time.Now()
-			found, err := m.h.Search(t.Context(), proto.MaxBlock, []byte("WORD"), newest, func() {})
+			found, err := m.h.Search(t.Context(), []byte("WORD"), newest, func() {})
 			if took := time.Since(began); err != nil || took > 4*time.Second { // a change waits for 30 s
 				t.Errorf("%v after %v", err, took)
 			}
@@ -108,7 +107,7 @@ func TestSearchForALongLine(t *testing.T) {
 		}
 		m.say(strings.Join(words, " "), strings.Join(words[1:], " ")).Stored()
 		query := strings.Repeat("word0 ", 100) + strings.Join(words, " ") + " another"
-		block, err := m.h.Search(t.Context(), proto.MaxBlock, []byte(query), m.h.Newest(), func() {})
+		block, err := m.h.Search(t.Context(), []byte(query), m.h.Newest(), func() {})
 		if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
 			t.Errorf("%q, %v", head, err)
 		}
@@ -125,7 +124,7 @@ func TestSearchForALongWord(t *testing.T) {
 		for _, query := range []string{
 			strings.Repeat("a\u0903", 100), strings.Repeat("a\u19b0", 100), strings.Repeat("a\u1cf2", 32) + " b", "किताब",
 		} {
-			block, err := m.h.Search(t.Context(), proto.MaxBlock, []byte(query), m.h.Newest(), func() {})
+			block, err := m.h.Search(t.Context(), []byte(query), m.h.Newest(), func() {})
 			if head, _, _ := strings.Cut(string(block), "\n"); err != nil || head != "search 1" {
 				t.Errorf("%.4q: %q, %v", query, head, err)
 			}

@@ -185,13 +185,13 @@ func TestSearchFindsTheNewest(t *testing.T) {
 		m := open(t, history.Options{File: newFile(t)})
 		for i := range 20 {
 			m.say(fmt.Sprint("word", i))
-			block, err := m.h.Search(context.Background(), proto.MaxBlock, fmt.Appendf(nil, "word%d", i), m.h.Newest(), func() {})
+			block, err := m.h.Search(context.Background(), fmt.Appendf(nil, "word%d", i), m.h.Newest(), func() {})
 			if err != nil || !bytes.HasPrefix(block, []byte("search 1\n")) {
 				t.Fatalf("word %d: %q, %v", i, block, err)
 			}
 		}
 		many := strings.Repeat("word1 x,", 2000)
-		if block, err := m.h.Search(context.Background(), proto.MaxBlock, []byte(many), m.h.Newest(), func() {}); err != nil || string(block) != "search 0\n" {
+		if block, err := m.h.Search(context.Background(), []byte(many), m.h.Newest(), func() {}); err != nil || string(block) != "search 0\n" {
 			t.Errorf("many words: %q, %v", block, err)
 		}
 	})

@@ -65,7 +65,7 @@ func (l *query) find(a session.Ask) {
 		if a.Kind == session.Page {
 			r.Lines, r.Err = m.room.archive().Page(l.ctx, a.Budget, a.Page, a.Newest)
 		} else {
-			r.Lines, r.Err = m.room.archive().Search(l.ctx, a.Budget, a.Words, a.Newest, done)
+			r.Lines, r.Err = m.room.archive().Search(l.ctx, a.Words, a.Newest, done)
 		}
 		m.out.Post(func() {
 			isAwaited := m.query == l

@@ -28,7 +28,7 @@ func (*past) Page(_ context.Context, _ int, _ proto.Page, _ int64) ([]byte, erro
 	return proto.AppendHistory(nil, 0, false), nil
 }
 
-func (*past) Search(_ context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+func (*past) Search(_ context.Context, _ []byte, _ int64, _ func()) ([]byte, error) {
 	return proto.AppendSearch(nil, 0), nil
 }
 
@@ -130,7 +130,7 @@ func TestNoTurnInTime(t *testing.T) {
 // endless is a past in which each search takes until it is cancelled.
 type endless struct{ past }
 
-func (*endless) Search(ctx context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+func (*endless) Search(ctx context.Context, _ []byte, _ int64, _ func()) ([]byte, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }

@@ -37,10 +37,10 @@ type Archive interface {
 	Newest() int64
 	// Turn waits for permission to run a command; done returns it.
 	Turn(ctx context.Context, verb proto.Verb) (done func(), err error)
-	// Page and Search return a whole answer, with size bytes of messages up to the ID newest. A slow
-	// search calls the done of its turn early; calling that again does nothing.
+	// Page and Search return a whole answer, with messages up to the ID newest; a page has size bytes
+	// of them. A slow search calls the done of its turn early; calling that again does nothing.
 	Page(ctx context.Context, size int, p proto.Page, newest int64) ([]byte, error)
-	Search(ctx context.Context, size int, words []byte, newest int64, done func()) ([]byte, error)
+	Search(ctx context.Context, words []byte, newest int64, done func()) ([]byte, error)
 }
 
 // Room replies to requests of members, at once if it can.

@@ -37,7 +37,7 @@ type Ask struct {
 	Page    proto.Page
 	Words   []byte
 	Newest  int64 // Page and Search: the newest ID that the answer may contain
-	Budget  int   // Page and Search: the bytes that its messages may have
+	Budget  int   // Page: the bytes that its messages may have
 }
 
 // idle reports whether an Ask has no effect except its reply. Only the peer sees its mode.

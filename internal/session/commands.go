@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"parley/internal/hub"
@@ -113,13 +114,7 @@ func (s *Session) take(now time.Time, a Ask, r Reply) (done bool) {
 	case Switch:
 		s.switched(a.Verb)
 	case Page, Search:
-		if r.Err != nil {
-			r.Lines = []byte(proto.CmdUnsupported)
-			if !s.broken { // otherwise the peer has cancelled it
-				s.stats.Unanswered.Add(1)
-			}
-		}
-		s.out.fill(s.place, r.Lines)
+		s.out.fill(s.place, s.found(a.Kind, r))
 		s.place = nil
 	case Nothing, Leave:
 	}
@@ -372,14 +367,45 @@ func (s *Session) settled(now time.Time, a Ask, newest int64) (done bool) {
 	}
 	s.place = new(promise)
 	s.out.push(entry{place: s.place}, s.limits)
-	a.Kind, a.Newest, a.Budget = Page, newest, s.limits.Memory.forAnswer()
-	if a.Budget < proto.MaxBlock {
-		s.stats.Shortened.Add(1)
-	}
-	if a.Verb == proto.Search {
-		a.Kind = Search
+	a.Kind, a.Newest = Search, newest
+	if a.Verb != proto.Search {
+		a.Kind, a.Budget = Page, s.budget()
 	}
 	return s.ask(now, a)
+}
+
+// budget returns the bytes that the messages of an answer may have now, and counts a short one (P-74).
+func (s *Session) budget() int {
+	n := s.limits.Memory.forAnswer()
+	if n < proto.MaxBlock {
+		s.stats.Shortened.Add(1)
+	}
+	return n
+}
+
+// found returns the answer to a Page or a Search. A search gets its budget only now: many slow
+// ones wait together, and each would have been promised the same free memory.
+func (s *Session) found(kind Kind, r Reply) []byte {
+	switch {
+	case r.Err != nil:
+		if !s.broken { // otherwise the peer has cancelled it
+			s.stats.Unanswered.Add(1)
+		}
+		return []byte(proto.CmdUnsupported)
+	case kind == Search:
+		return bestMatches(r.Lines, s.budget())
+	}
+	return r.Lines
+}
+
+// bestMatches shortens the answer to a search until its messages fit the budget, or are a single one.
+func bestMatches(answer []byte, budget int) []byte {
+	_, lines, _ := bytes.Cut(answer, []byte("\n"))
+	if len(lines) <= budget {
+		return answer
+	}
+	lines = lines[:max(bytes.LastIndexByte(lines[:budget], '\n'), bytes.IndexByte(lines, '\n'))+1]
+	return slices.Concat(proto.AppendSearch(nil, bytes.Count(lines, []byte("\n"))), lines)
 }
 
 // answerInbox answers with the number of messages in the inbox and the messages, as one

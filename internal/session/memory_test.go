@@ -372,3 +372,44 @@ func TestDiscardedOutputDoesNotCount(t *testing.T) {
 		t.Errorf("%d of %d bytes still count", memory.Held(), before)
 	}
 }
+
+// Slow searches wait for seconds, and many at once. So what was free when they began means nothing.
+//
+// Rules: P-74, X-10
+func TestSearchesShareWhatIsFreeAtTheirEnd(t *testing.T) {
+	r := newRoom(t)
+	r.opts.CanSearch = true
+	r.limitMemory(8 << 20)
+	r.later(session.Search)
+	var searchers []*peer
+	for range 30 {
+		p := r.join()
+		p.deaf = true
+		p.send("search x\n")
+		searchers = append(searchers, p)
+	}
+	const matches = 50
+	var lines []string
+	for i := range matches {
+		lines = append(lines, fmt.Sprintln(i, strings.Repeat("x", 20_000)))
+	}
+	answer := func(n int) string { return fmt.Sprintln("search", n) + strings.Join(lines[:n], "") }
+	for _, p := range searchers {
+		p.Replied(r.now, session.Reply{Lines: []byte(answer(matches))})
+	}
+	if r.full || r.stats.Shortened.Load() == 0 {
+		t.Errorf("%d bytes are held, and %d answers count as short", r.opts.Memory.Held(), r.stats.Shortened.Load())
+	}
+	var counts []int
+	for _, p := range searchers {
+		p.deaf = false
+		got := p.heard()
+		n := strings.Count(got, "\n") - 1
+		if counts = append(counts, n); got != answer(n) {
+			t.Errorf("got %.40q", got)
+		}
+	}
+	if counts[0] != matches || counts[len(counts)-1] != 1 {
+		t.Errorf("the answers have %d matches", counts)
+	}
+}

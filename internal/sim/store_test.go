@@ -113,7 +113,7 @@ func (s *store) Page(ctx context.Context, _ int, p proto.Page, newest int64) ([]
 }
 
 // Search finds nothing.
-func (s *store) Search(ctx context.Context, _ int, _ []byte, _ int64, _ func()) ([]byte, error) {
+func (s *store) Search(ctx context.Context, _ []byte, _ int64, _ func()) ([]byte, error) {
 	return proto.AppendSearch(nil, 0), ctx.Err()
 }
 
