@@ -33,7 +33,7 @@ func Numbers() []Number {
 			[]string{"1 s", "30 s"},
 			[]string{
 				"name-free-after-close", "name-free-after-reset", "name-free-after-half-a-line", "users-gone-after-close", "users-gone-after-reset",
-				"name-free-in-any-state", "users-gone-without-a-line", "privmsg-to-one-who-left", "msg-count-after-close",
+				"name-free-in-any-state", "given-name-free", "users-gone-without-a-line", "privmsg-to-one-who-left", "msg-count-after-close",
 			},
 			"In the dialect of the course, within `--timeout`. Clients vanish without a close only if the network fails, so the server's tests cover the 30 s. " +
 				"A half-close while much output waits is not checked, because P-71(a) lets a server notice it late. " +

@@ -154,6 +154,26 @@ func nameFreeInAnyState(t *conform.ServerT) {
 	inherits(t, alice, idler)
 }
 
+func givenNameFree(t *conform.ServerT) {
+	requireGuests(t)
+	alice := member(t, "alice")
+	guest := func(who string) *conform.Peer {
+		p, text := t.Connect(who), t.Text("who is this?")
+		publish(t, p, text)
+		p.Name = heardPublicly(t, alice, text)
+		return p
+	}
+	for i, leave := range []func(*conform.Peer){(*conform.Peer).Close, (*conform.Peer).Reset} {
+		bob := guest(fmt.Sprint("bob", i+1))
+		leave(bob)
+		inherits(t, alice, bob)
+	}
+	carol := guest("carol")
+	t.Note("Carol logs in, so her given name is free at once.")
+	login(carol, t.Name("carol"), "loginok")
+	login(alice, carol.Name, "loginok")
+}
+
 // inherits lets alice take the name of bob, who has just left.
 func inherits(t *conform.ServerT, alice, bob *conform.Peer) {
 	within := afterLeaving(t)

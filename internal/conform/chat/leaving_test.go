@@ -66,3 +66,14 @@ func TestNameIsFreeAfterSilenceAndPrivateMessages(t *testing.T) {
 		})
 	}
 }
+
+func TestGivenNameIsFreeInTime(t *testing.T) {
+	t.Parallel()
+	var closes sync.WaitGroup
+	defer closes.Wait()
+	isGuest := func(got []byte, _ time.Duration) bool { return !bytes.Contains(got, []byte("loginok")) }
+	opts := through(parley(t, block), func(conn net.Conn) net.Conn { return &lingeringConn{Conn: conn, isLate: isGuest, closes: &closes} })
+	if r := runAlone(t, "given-name-free", opts); r.Status != conform.Failed || !strings.Contains(r.Cause, "stays taken") {
+		t.Errorf("%s: %s", r.Status, r.Message)
+	}
+}

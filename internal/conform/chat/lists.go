@@ -195,7 +195,7 @@ func usersRename(t *conform.ServerT) {
 func usersGoneAfterClose(t *conform.ServerT) {
 	alice := usersGone(t, (*conform.Peer).Close)
 	if !t.Course() {
-		return // users-gone-without-a-line covers the rest
+		return // users-gone-without-a-line and given-name-free cover the rest
 	}
 	t.Note("The next client leaves without a login.")
 	before := namesAsked(alice)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -167,12 +168,20 @@ func (c *chat) isTaken(name string) bool {
 		return false
 	case c.has("names-stay-taken"):
 		return c.memory.taken[name]
+	case c.has("given-names-stay-taken") && c.hasGiven(name):
+		return true
 	case c.has("finds-by-contains"):
 		return strings.Contains(c.names(), name)
 	case c.has("names-ignore-case"):
 		return strings.Contains(strings.ToLower(c.names()+" "), " "+strings.ToLower(name)+" ")
 	}
 	return c.find(name) != nil
+}
+
+func (c *chat) hasGiven(name string) bool {
+	digits, isGiven := strings.CutPrefix(name, "Anonymous")
+	n, err := strconv.Atoi(digits)
+	return isGiven && err == nil && n <= c.given
 }
 
 // names returns the names in the answer to users: " alice bob".
