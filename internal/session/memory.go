@@ -97,15 +97,14 @@ func (m *Memory) unshare(lines []byte) {
 const leastAnswer = 16 << 10
 
 // forAnswer returns how many bytes the next answer of the history may have. Each gets a quarter of what
-// is free, and a quarter of the limit is kept for other output. Otherwise a crowd that asks for long
-// pages would make [Memory.Relieve] disconnect readers. Inboxes count only up to their half, because
-// they lose the rest first.
+// is free in the half that [Memory.Relieve] leaves to outboxes. Otherwise a crowd that asks for long
+// pages would be disconnected, at once or when inboxes grow.
 func (m *Memory) forAnswer() int {
 	if m == nil {
 		return proto.MaxBlock
 	}
-	held := m.held - max(m.inboxes-m.limit/2, 0)
-	return min(max((m.limit-m.limit/4-held)/4, leastAnswer), proto.MaxBlock)
+	free := m.goal()/2 - (m.held - m.inboxes)
+	return min(max(free/4, leastAnswer), proto.MaxBlock)
 }
 
 // account reports the memory held for this peer to Memory.

@@ -379,7 +379,7 @@ func TestDiscardedOutputDoesNotCount(t *testing.T) {
 func TestSearchesShareWhatIsFreeAtTheirEnd(t *testing.T) {
 	r := newRoom(t)
 	r.opts.CanSearch = true
-	r.limitMemory(8 << 20)
+	r.limitMemory(10 << 20)
 	r.later(session.Search)
 	var searchers []*peer
 	for range 30 {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"parley/internal/session"
 	"parley/proto"
 )
 
@@ -125,5 +126,31 @@ func TestShortAnswerDisplacesNoLongLine(t *testing.T) {
 	}
 	if r.relieve(); fast.heard() != "modeok\n" {
 		t.Errorf("it ended for %v", fast.Reason())
+	}
+}
+
+// Answers stay within the half that a relief leaves to outboxes.
+//
+// Rules: P-74
+func TestGrowingInboxesDisconnectNoReader(t *testing.T) {
+	r, talker := withInboxes(t, 8<<20, 0)
+	r.later(session.Page)
+	for range 20 {
+		p := r.join()
+		p.expect("sync\n", "modeok")
+		p.deaf = true
+		p.send("history\n")
+		p.Replied(r.now, session.Reply{Lines: make([]byte, p.asked[len(p.asked)-1].Budget)})
+	}
+	for range 20 {
+		r.join().expect("sync\n", "modeok")
+	}
+	var relief session.Relief
+	for relief == (session.Relief{}) {
+		talker.expect("msg "+strings.Repeat("x", 16_000)+"\n", "msgok 40")
+		relief = r.relieve()
+	}
+	if relief.Disconnected > 0 {
+		t.Errorf("%+v", relief)
 	}
 }
