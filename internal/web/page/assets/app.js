@@ -50,7 +50,7 @@ const compose = new ComposeView(chat, {
 new SearchView((words) => session.search(words), focusText);
 new Notifier(chat, session, open);
 
-/** Opens a conversation. @param {string} name */
+/** @param {string} name */
 function open(name) {
   view("log");
   chat.open(name);

@@ -140,7 +140,6 @@ export class Chat {
   onunread = () => {};
   /** Called when the user has seen or dismissed the unread messages. @type {(c: Conversation) => void} */
   onread = () => {};
-  /** Called after each change. */
   onchange = () => {};
 
   get room() {
@@ -193,7 +192,6 @@ export class Chat {
   }
 
   /**
-   * Notes what the user sees of the current conversation.
    * @param {boolean} seen
    * @param {boolean} reading
    */
@@ -217,10 +215,7 @@ export class Chat {
     this.onchange();
   }
 
-  /**
-   * Adds a message that has just arrived.
-   * @param {Line} line
-   */
+  /** @param {Line} line a message that has just arrived */
   receive(line) {
     if (line.from === this.me.name && !line.privately && !this.me.sure) this.#notMe(line.from);
     const c = this.conversation(line.privately ? line.from : room);

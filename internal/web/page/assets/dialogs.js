@@ -51,7 +51,6 @@ class Dialog {
   }
 }
 
-/** The login button and its dialog. */
 export class LoginView {
   #show = byId("show-login");
   #name = byId("login-name", HTMLInputElement);

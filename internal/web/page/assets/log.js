@@ -418,7 +418,6 @@ export class LogView {
 }
 
 /**
- * Returns the classes of a message's element.
  * @param {Message} m
  * @param {Message | null} before
  * @param {boolean} firstNew

@@ -8,7 +8,7 @@ import { Disconnected, pauseAfter, Wire } from "./wire.js";
 /** @import { Link } from "./wire.js" */
 /** @import { Chat, Conversation, Message } from "./chat.js" */
 
-/** The number of messages in one request for history. */
+/** Messages in one request for history. */
 const pageSize = 100;
 
 /** Further missed messages load only when the user scrolls up. */
@@ -43,7 +43,7 @@ export class Session {
   ready = false;
   /** The name for each login, also after a lost connection. */
   wanted = "";
-  /** The access token, if the server has asked for one. */
+  /** For a server that asks for one. */
   token = "";
   /** The time of the next login, while the wanted name is in use. */
   nextLogin = 0;
@@ -144,6 +144,8 @@ export class Session {
     // Only the newest messages would leave a hole behind those without an ID.
     const shown = chat.room.messages.findLast((m) => m.state === "sent");
     const first = chat.room.newest === 0 && !shown;
+    /** The log would take short blocks for news, and scroll past them. @type {Line[]} */
+    const held = [];
     for (let more = !first, missed = 0; more;) {
       if (missed >= maxMissed) {
         last = await this.#loadNewest(from, true);
@@ -156,13 +158,15 @@ export class Session {
         last = await this.#loadNewest(0, true);
         break;
       }
-      chat.gapNext &&= last === 0; // else the answer tells
+      if (block.length === 0) chat.addHistory(held.splice(0), from);
+      chat.gapNext &&= last === 0 || held.length > 0; // else the answer tells
       chat.gapNext ||= line.gap || line.kind !== "block"; // the server may have no time for this request
-      chat.addHistory(block, from);
+      held.push(...block);
       last = block.at(-1)?.id ?? last;
       for (const { text } of block) missed += Math.max(1, text.length / 1000);
       // In a busy room there is always another one, but soon the live messages continue the block.
       more = block.length > 0 && !this.#deferred?.some(({ id }) => id > 0 && id <= last);
+      if (!more || held.length >= pageSize || missed >= maxMissed) chat.addHistory(held.splice(0), from);
       if (block.length === 0 && line.gap && (await this.#wentBack(last))) last = await this.#loadNewest(last);
     }
     if (first) last = await this.#loadNewest(0);

@@ -276,7 +276,7 @@ export function hue(name) {
 const wordCharacter = /[\p{LC}\d]|[\u0300-\u036f]/u;
 
 /**
- * Reports whether the text contains the name as a word.
+ * Does the text contain the name as a word?
  * @param {string} text
  * @param {string} name
  */
@@ -293,7 +293,7 @@ const time = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-di
 const moment = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
 const date = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long", year: "numeric" });
 
-/** The time of day. @param {Date} t */
+/** @param {Date} t */
 export const clock = (t) => time.format(t);
 
 /** @param {Date} t */

@@ -17,7 +17,7 @@ const folded = 500;
 
 const time = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });
 
-/** The row of an event's target. @param {EventTarget | null} target */
+/** @param {EventTarget | null} target */
 const rowOf = (target) => /** @type {HTMLElement | null} */ (target)?.closest("li");
 
 export class WireView {

@@ -185,6 +185,7 @@ test("after a restart with an earlier clock and no history, new messages follow 
   assert.deepEqual(texts(), ["a", "b", "c", "d"]);
   await greetAgain(["history 1", line(5, "bob", "e")]);
   assert.deepEqual(socket.sent, ["history since 5"]);
+  await socket.receive("history 0");
   assert.deepEqual(texts(), ["a", "b", "c", "d", "e"]);
 });
 
@@ -277,6 +278,24 @@ test("short blocks do not end a catch-up early (P-74)", async () => {
   for (let id = 3; id <= 20; id++) await socket.receive("history 1", line(id, "bob", "missed"));
   await socket.receive("history 0");
   assert.equal(texts().length, 20);
+});
+
+test("short blocks reach the log together, with one mark for their gap (P-74)", async () => {
+  await greet(["history 1", line(1, "bob", "seen")]);
+  await greetAgain(["history 1 gap", line(3, "bob", "missed")]);
+  const lengths = new Set();
+  chat.onchange = () => lengths.add(texts().length);
+  for (let id = 4; id <= 122; id++) await socket.receive(id < 50 ? "history 1 gap" : "history 1", line(id, "bob", "missed"));
+  await socket.receive("history 0");
+  assert.deepEqual([...lengths], [101, 121]);
+  assert.deepEqual([gaps().indexOf(true), gaps().lastIndexOf(true)], [1, 1]);
+});
+
+test("a refusal behind short blocks marks the gap behind them", async () => {
+  await greet(["history 1", line(1, "bob", "seen")]);
+  await greetAgain(["history 1", line(2, "bob", "missed")]);
+  await socket.receive("cmderr too many requests", line(9, "bob", "live"));
+  assert.deepEqual(gaps(), [false, false, true]);
 });
 
 test("our own message can have the gap", async () => {
