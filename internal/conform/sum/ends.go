@@ -96,14 +96,16 @@ func answersTwice(t *conform.ServerT, p *conform.Peer) bool {
 
 func endsInOrder(t *conform.ServerT) {
 	late := t.InTime(func(attempt int) string {
-		p := t.Connect(fmt.Sprintf("alice%d", attempt))
-		asked := time.Now()
-		p.Send("game over")
-		if late := p.EndsInOrder(asked); late != "" {
-			return late
+		for _, who := range []string{"alice", "alicia"} { // a server that closes sockets only now and then misses the second
+			p := t.Connect(fmt.Sprint(who, attempt))
+			asked := time.Now()
+			p.Send("game over")
+			if late := p.EndsInOrder(asked); late != "" {
+				return late
+			}
 		}
-		p = t.Connect(fmt.Sprintf("bob%d", attempt))
-		asked = time.Now()
+		p := t.Connect(fmt.Sprintf("bob%d", attempt))
+		asked := time.Now()
 		p.Send("game over")
 		if early := p.LingersInSilence(asked); early != "" {
 			return early

@@ -182,6 +182,10 @@ func hangUp(conn net.Conn, f flaws) {
 		read(lingering + late)
 		return
 	}
+	if f.has("lingers-until-a-sweep") || f.has("sum-lingers-until-a-sweep") {
+		read(time.Until(time.Now().Truncate(lingering).Add(2 * lingering)))
+		return
+	}
 	if f.has("lingers-impatiently") || f.has("sum-lingers-impatiently") {
 		for end := time.Now().Add(lingering); ; {
 			_ = conn.SetReadDeadline(time.Now().Add(min(lingering*3/10, time.Until(end))))
