@@ -37,7 +37,7 @@ var sumFlaws = []flaw{
 	{"sum-ends-late", proto.P15, "sum-ends-in-order", "half-closes a connection more than two seconds after its last line"},
 	{"sum-closes-at-once", proto.P15, "sum-ends-in-order", "closes a connection without reading data on its way"},
 	{"sum-lingers-impatiently", proto.P15, "sum-ends-in-order", "stops reading after it has ended a connection if nothing comes for 0.3 s"},
-	{"sum-lingers-until-a-sweep", proto.P15, "sum-ends-in-order", "closes ended connections only once a second, so it keeps reading for one to two seconds"},
+	{"sum-lingers-until-a-sweep", proto.P15, "sum-ends-in-order", "closes the sockets of ended connections only once a second"},
 	{"sum-lingers-too-long", proto.P15, "sum-ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 	{"sum-read-timeout-of-5-s", proto.P70, "sum-silence-allowed", "disconnects a client that has sent nothing for five seconds"},
 	{"sum-write-timeout-of-1-s", proto.P71, "sum-write-timeout", "disconnects a client that has read nothing for one second"},
