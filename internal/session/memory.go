@@ -96,15 +96,15 @@ func (m *Memory) unshare(lines []byte) {
 // much at once.
 const leastAnswer = 16 << 10
 
-// forAnswer returns how many bytes the next answer of the history may have. Each gets a quarter of what
-// is free in the half that [Memory.Relieve] leaves to outboxes. Otherwise a crowd that asks for long
-// pages would be disconnected, at once or when inboxes grow.
+// forAnswer returns how many bytes the next answer of the history may have. Each gets half of what is
+// free in a quarter of the limit; inboxes do not count. With more, a crowd that asks for long pages
+// would make [Memory.Relieve] trim inboxes, or disconnect readers when inboxes and writes grow.
 func (m *Memory) forAnswer() int {
 	if m == nil {
 		return proto.MaxBlock
 	}
-	free := m.goal()/2 - (m.held - m.inboxes)
-	return min(max(free/4, leastAnswer), proto.MaxBlock)
+	free := m.limit/4 - (m.held - m.inboxes)
+	return min(max(free/2, leastAnswer), proto.MaxBlock)
 }
 
 // account reports the memory held for this peer to Memory.

@@ -346,7 +346,7 @@ func TestRoomForAnswers(t *testing.T) {
 	const mib = 1 << 20
 	for _, test := range []struct{ held, inboxes, want int }{
 		{0, 0, mib},
-		{26 * mib, 0, mib / 2},
+		{15 * mib, 0, mib / 2},
 		{60 * mib, 0, leastAnswer},
 		{60 * mib, 60 * mib, mib},
 	} {

@@ -49,11 +49,8 @@ func (m *Memory) Relieve(now time.Time, sessions []Holder) (r Relief) {
 	return r
 }
 
-// goal returns the bytes that may be held after a relief.
-func (m *Memory) goal() int { return m.limit - m.limit/8 }
-
 func (m *Memory) relieve(now time.Time, sessions []Holder) (r Relief) {
-	goal := m.goal()
+	goal := m.limit - m.limit/8
 	holdings := make([]holding, 0, len(sessions))
 	var inboxes, outboxes, sending int
 	for _, s := range sessions {

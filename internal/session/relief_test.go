@@ -129,28 +129,55 @@ func TestShortAnswerDisplacesNoLongLine(t *testing.T) {
 	}
 }
 
-// Answers stay within the half that a relief leaves to outboxes.
-//
-// Rules: P-74
-func TestGrowingInboxesDisconnectNoReader(t *testing.T) {
-	r, talker := withInboxes(t, 8<<20, 0)
+// askForPages lets a crowd ask for pages, which it does not read yet. Each is as long as it may be.
+func (r *room) askForPages(readers int) {
 	r.later(session.Page)
-	for range 20 {
+	for range readers {
 		p := r.join()
 		p.expect("sync\n", "modeok")
 		p.deaf = true
 		p.send("history\n")
 		p.Replied(r.now, session.Reply{Lines: make([]byte, p.asked[len(p.asked)-1].Budget)})
 	}
-	for range 20 {
-		r.join().expect("sync\n", "modeok")
+}
+
+// Answers stay within the half that a relief leaves to outboxes, also while writes take a part of the limit.
+//
+// Rules: P-74
+func TestGrowingInboxesDisconnectNoReader(t *testing.T) {
+	for _, browsers := range []int{0, 60} {
+		r, talker := withInboxes(t, 8<<20, 20)
+		r.askForPages(20)
+		r.opts.Transport = 64 << 10
+		var listeners []*peer
+		for range browsers {
+			listeners = append(listeners, r.join())
+		}
+		var relief session.Relief
+		for relief == (session.Relief{}) {
+			talker.expect("msg "+strings.Repeat("x", 16_000)+"\n", fmt.Sprint("msgok ", 40+browsers))
+			for _, p := range listeners {
+				p.take(1)
+			}
+			relief = r.relieve()
+			for _, p := range listeners {
+				p.heard()
+			}
+		}
+		if relief.Disconnected > 0 {
+			t.Errorf("with %d browsers: %+v", browsers, relief)
+		}
 	}
-	var relief session.Relief
-	for relief == (session.Relief{}) {
-		talker.expect("msg "+strings.Repeat("x", 16_000)+"\n", "msgok 40")
-		relief = r.relieve()
+}
+
+// Rules: P-74
+func TestReadersLeaveInboxesTheirRoom(t *testing.T) {
+	const limit = 8 << 20
+	r, talker := withInboxes(t, limit, 20)
+	for r.opts.Memory.Held() < limit*2/3 {
+		talker.expect("msg "+strings.Repeat("x", 1000)+"\n", "msgok 20")
 	}
-	if relief.Disconnected > 0 {
-		t.Errorf("%+v", relief)
+	if r.askForPages(20); r.full {
+		t.Errorf("%d of %d bytes are held", r.opts.Memory.Held(), limit)
 	}
 }
