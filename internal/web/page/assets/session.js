@@ -158,7 +158,7 @@ export class Session {
         last = await this.#loadNewest(0, true);
         break;
       }
-      if (block.length === 0) chat.addHistory(held.splice(0), from);
+      if (block.length === 0 || (line.gap && !chat.gapNext)) chat.addHistory(held.splice(0), from);
       chat.gapNext &&= last === 0 || held.length > 0; // else the answer tells
       chat.gapNext ||= line.gap || line.kind !== "block"; // the server may have no time for this request
       held.push(...block);
@@ -392,7 +392,7 @@ export class Session {
   }
 }
 
-/** Ignores a lost connection, which the link reports, and throws other errors. @param {unknown} error */
+/** The link reports a lost connection. @param {unknown} error */
 function ignoreDisconnect(error) {
   if (!(error instanceof Disconnected)) throw error;
 }
