@@ -208,7 +208,24 @@ func (t *T) OverlookUnended(line string) {
 // Lingering is how long a server keeps reading after it has half-closed (P-15).
 const Lingering = time.Second
 
-// EndsAtOnce is the first half of [Peer.EndsInOrder]: EOF must follow the last line.
+// Lingers checks whether the server ends connections according to P-15, and returns what is wrong, or "".
+// end makes the server end the nth connection, and takes the last line. asked is a time before its request.
+//
+// A server may close its sockets in a sweep once a second. The first connection waits for that. So the second
+// comes just after a sweep, and the third between two.
+func (t *T) Lingers(end func(nth int) (p *Peer, asked time.Time)) (wrong string) {
+	for nth := range 2 {
+		p, asked := end(nth)
+		if wrong = p.endsInOrder(asked); wrong != "" {
+			return wrong
+		}
+	}
+	t.Pause(Lingering / 3)
+	p, asked := end(2)
+	return p.lingersInSilence(asked)
+}
+
+// EndsAtOnce checks that EOF follows the last line (P-15).
 func (p *Peer) EndsAtOnce() (wrong string) {
 	line, err := p.next(Lingering / 2)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -218,10 +235,8 @@ func (p *Peer) EndsAtOnce() (wrong string) {
 	return ""
 }
 
-// EndsInOrder checks whether the server ends a connection according to P-15. Call it
-// after the server's last line. asked is a time before the request that made the server
-// end the connection. EndsInOrder returns what is wrong, or "".
-func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
+// endsInOrder is [T.Lingers] for a client that keeps sending.
+func (p *Peer) endsInOrder(asked time.Time) (wrong string) {
 	if wrong = p.EndsAtOnce(); wrong != "" {
 		return wrong
 	}
@@ -241,9 +256,9 @@ func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
 	}
 }
 
-// LingersInSilence is like [Peer.EndsInOrder] for a client that sends nothing for most of the second. It
+// lingersInSilence is [T.Lingers] for a client that sends nothing for most of the second. It
 // finds no fault if the machine is too busy to tell.
-func (p *Peer) LingersInSilence(asked time.Time) (wrong string) {
+func (p *Peer) lingersInSilence(asked time.Time) (wrong string) {
 	const silence = Lingering * 8 / 10
 	p.Ended()
 	p.t.Note("EOF has arrived, and %s is silent for about %v. The server must still read after that.", p.Who, silence)

@@ -201,32 +201,24 @@ func silentOwnsItsName(t *conform.ServerT) {
 
 func endsInOrder(t *conform.ServerT) {
 	const request = "GET / HTTP/1.1\r"
-	endsAtOnce := func(p *conform.Peer, _ time.Time) string { return p.EndsAtOnce() }
-	type client struct {
-		who, line string
-		judge     func(p *conform.Peer, asked time.Time) string
+	refused := func(who string, attempt int, line string) *conform.Peer {
+		browser := t.Dial(fmt.Sprint(who, attempt))
+		browser.Send(line)
+		browser.ExpectLine(notSupported)
+		return browser
 	}
-	for _, inARow := range [][]client{
-		// A server that closes sockets only now and then has just done so when the second one comes.
-		{{"browser", request, (*conform.Peer).EndsInOrder}, {"secure", "\x16\x03\x01", (*conform.Peer).EndsInOrder}},
-		{{"relayed", "\x00\x03\x00\x20", endsAtOnce}},
-		{{"caller", "\x01\x64\x00\x01", endsAtOnce}},
-		{{"silent", request, (*conform.Peer).LingersInSilence}},
-		{{"quiet", request, func(p *conform.Peer, _ time.Time) string { return p.DiscardsInput() }}},
-	} {
-		late := t.InTime(func(attempt int) string {
-			for _, c := range inARow {
-				browser := t.Dial(fmt.Sprint(c.who, attempt))
+	for _, try := range []func(attempt int) string{
+		func(attempt int) string {
+			return t.Lingers(func(nth int) (*conform.Peer, time.Time) {
 				asked := time.Now()
-				browser.Send(c.line)
-				browser.ExpectLine(notSupported)
-				if late := c.judge(browser, asked); late != "" {
-					return late
-				}
-			}
-			return ""
-		})
-		if late != "" {
+				return refused([]string{"browser", "secure", "silent"}[nth], attempt, []string{request, "\x16\x03\x01", request}[nth]), asked
+			})
+		},
+		func(attempt int) string { return refused("relayed", attempt, "\x00\x03\x00\x20").EndsAtOnce() },
+		func(attempt int) string { return refused("caller", attempt, "\x01\x64\x00\x01").EndsAtOnce() },
+		func(attempt int) string { return refused("quiet", attempt, request).DiscardsInput() },
+	} {
+		if late := t.InTime(try); late != "" {
 			t.Fail(conform.Closed, fmt.Sprintf("the last line, EOF immediately after it, and then a reader for %v", conform.Lingering), "%s", late)
 		}
 	}

@@ -96,21 +96,15 @@ func answersTwice(t *conform.ServerT, p *conform.Peer) bool {
 
 func endsInOrder(t *conform.ServerT) {
 	late := t.InTime(func(attempt int) string {
-		for _, who := range []string{"alice", "alicia"} { // a server that closes sockets only now and then misses the second
-			p := t.Connect(fmt.Sprint(who, attempt))
+		if wrong := t.Lingers(func(nth int) (*conform.Peer, time.Time) {
+			p := t.Connect(fmt.Sprint([]string{"alice", "alicia", "bob"}[nth], attempt))
 			asked := time.Now()
 			p.Send("game over")
-			if late := p.EndsInOrder(asked); late != "" {
-				return late
-			}
+			return p, asked
+		}); wrong != "" {
+			return wrong
 		}
-		p := t.Connect(fmt.Sprintf("bob%d", attempt))
-		asked := time.Now()
-		p.Send("game over")
-		if early := p.LingersInSilence(asked); early != "" {
-			return early
-		}
-		p = t.Connect(fmt.Sprintf("carol%d", attempt))
+		p := t.Connect(fmt.Sprintf("carol%d", attempt))
 		p.Send("game over")
 		return p.DiscardsInput()
 	})

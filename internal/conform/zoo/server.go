@@ -186,6 +186,10 @@ func hangUp(conn net.Conn, f flaws) {
 		read(time.Until(time.Now().Truncate(lingering).Add(2 * lingering)))
 		return
 	}
+	if f.has("lingers-in-whole-seconds") || f.has("sum-lingers-in-whole-seconds") {
+		read(time.Until(time.Now().Truncate(lingering).Add(lingering)))
+		return
+	}
 	if f.has("lingers-impatiently") || f.has("sum-lingers-impatiently") {
 		for end := time.Now().Add(lingering); ; {
 			_ = conn.SetReadDeadline(time.Now().Add(min(lingering*3/10, time.Until(end))))

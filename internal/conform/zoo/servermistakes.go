@@ -154,6 +154,7 @@ var chatFlaws = []flaw{
 	{"lingers-for-64-kib", proto.P15, "ends-in-order", "reads at most 64 KiB after it has ended a connection"},
 	{"lingers-impatiently", proto.P15, "ends-in-order", "stops reading after it has ended a connection if nothing comes for 0.3 s"},
 	{"lingers-until-a-sweep", proto.P15, "ends-in-order", "closes the sockets of ended connections only once a second"},
+	{"lingers-in-whole-seconds", proto.P15, "ends-in-order", "closes an ended connection when the clock shows the next second"},
 	{"lingers-too-long", proto.P15, "ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 
 	// Access tokens.

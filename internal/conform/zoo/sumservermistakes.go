@@ -38,6 +38,7 @@ var sumFlaws = []flaw{
 	{"sum-closes-at-once", proto.P15, "sum-ends-in-order", "closes a connection without reading data on its way"},
 	{"sum-lingers-impatiently", proto.P15, "sum-ends-in-order", "stops reading after it has ended a connection if nothing comes for 0.3 s"},
 	{"sum-lingers-until-a-sweep", proto.P15, "sum-ends-in-order", "closes the sockets of ended connections only once a second"},
+	{"sum-lingers-in-whole-seconds", proto.P15, "sum-ends-in-order", "closes an ended connection when the clock shows the next second"},
 	{"sum-lingers-too-long", proto.P15, "sum-ends-in-order", "keeps reading for three seconds after it has ended a connection"},
 	{"sum-read-timeout-of-5-s", proto.P70, "sum-silence-allowed", "disconnects a client that has sent nothing for five seconds"},
 	{"sum-write-timeout-of-1-s", proto.P71, "sum-write-timeout", "disconnects a client that has read nothing for one second"},
