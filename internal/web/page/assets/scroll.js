@@ -1,6 +1,6 @@
 // A box that scrolls. It follows new content while the user is at its end.
 
-/** Within this distance from the end, in pixels, the user counts as being at the end. */
+/** Within this many pixels, the user counts as being at the end. */
 const nearEnd = 30;
 
 /** Browsers round positions in several ways. At the end, even a scroll downwards can move the box up by a pixel or two. */

@@ -118,7 +118,7 @@ export class Session {
     this.#chat.onchange();
   }
 
-  /** Sends all first commands at once; the answers come in the same order. */
+  /** Sends all first commands at once. */
   async #greet() {
     this.#deferred = [];
     this.#reclaimUntil = Math.min(this.#reclaimUntil, performance.now() + ghostLife);
@@ -146,19 +146,23 @@ export class Session {
     const first = chat.room.newest === 0 && !shown;
     /** The log would take short blocks for news, and scroll past them. @type {Line[]} */
     const held = [];
+    const show = () => chat.addHistory(held.splice(0), from);
     for (let more = !first, missed = 0; more;) {
       if (missed >= maxMissed) {
         last = await this.#loadNewest(from, true);
         break;
       }
-      const { line, block } = await this.#wire.request(`history since ${last}`);
+      const { line, block } = await this.#wire.request(`history since ${last}`).catch((error) => {
+        show();
+        throw error;
+      });
       // The server has had these for a long time, for example in a file that one start did not use.
       if (chat.room.newest === 0 && shown && block[0]?.time && block[0].time <= shown.time) {
         chat.gapNext = false;
         last = await this.#loadNewest(0, true);
         break;
       }
-      if (block.length === 0 || (line.gap && !chat.gapNext)) chat.addHistory(held.splice(0), from);
+      if (block.length === 0 || (line.gap && block[0].id > last + 1)) show();
       chat.gapNext &&= last === 0 || held.length > 0; // else the answer tells
       chat.gapNext ||= line.gap || line.kind !== "block"; // the server may have no time for this request (X-10)
       held.push(...block);
@@ -166,7 +170,7 @@ export class Session {
       for (const { text } of block) missed += Math.max(1, text.length / 1000);
       // In a busy room there is always another one, but soon the live messages continue the block.
       more = block.length > 0 && !this.#deferred?.some(({ id }) => id > 0 && id <= last);
-      if (!more || held.length >= pageSize || missed >= maxMissed) chat.addHistory(held.splice(0), from);
+      if (!more || held.length >= pageSize || missed >= maxMissed) show();
       if (block.length === 0 && line.gap && (await this.#wentBack(last))) last = await this.#loadNewest(last);
     }
     if (first) last = await this.#loadNewest(0);

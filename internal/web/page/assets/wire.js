@@ -76,7 +76,6 @@ export class Wire {
   /** Close events since a connection was open. After many, Firefox delays a try beyond our timeout. */
   #failures = 0;
   #until = 0;
-  /** The present timeout. */
   #patience = timeout;
   /** The close code of the last connection that was open; failed tries do not change it. */
   #code = 0;
@@ -103,7 +102,7 @@ export class Wire {
     this.#network = network;
   }
 
-  /** Connects now, without waiting for the next try. */
+  /** Does not wait for the next try. */
   connect() {
     if (this.#socket) return;
     clearTimeout(this.#retry);

@@ -291,12 +291,21 @@ test("short blocks reach the log together, with one mark for their gap (P-74)", 
   assert.deepEqual([gaps().indexOf(true), gaps().lastIndexOf(true)], [1, 1]);
 });
 
-test("a gap between short blocks is marked at its place (X-7)", async () => {
+test("short blocks stay if the connection is lost during the catch-up", async () => {
+  await greet(["history 1", line(1, "bob", "seen")]);
+  await greetAgain(["history 1", line(2, "bob", "missed")]);
+  socket.close();
+  await settle();
+  assert.deepEqual(texts(), ["seen", "missed"]);
+});
+
+test("each gap between short blocks is marked at its place (X-7)", async () => {
   await greet(["history 1", line(1, "bob", "seen")]);
   await greetAgain(["history 1", line(2, "bob", "missed")]);
   await socket.receive("history 1 gap", line(9, "bob", "behind the gap"));
+  await socket.receive("history 1 gap", line(20, "bob", "behind another"));
   await socket.receive("history 0");
-  assert.deepEqual(gaps(), [false, false, true]);
+  assert.deepEqual(gaps(), [false, false, true, true]);
 });
 
 test("a refusal behind short blocks marks the gap behind them", async () => {
