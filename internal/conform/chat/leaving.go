@@ -172,6 +172,8 @@ func givenNameFree(t *conform.ServerT) {
 	t.Note("Carol logs in, so her given name is free at once.")
 	login(carol, t.Name("carol"), "loginok")
 	login(alice, carol.Name, "loginok")
+	t.Note("The next bob leaves without a line.")
+	takes(t, alice, leavesWithoutALine(t, alice, "robert", (*conform.Peer).Close), afterLeaving(t))
 }
 
 // inherits lets alice take the name of bob, who has just left.

@@ -257,8 +257,8 @@ func usersGoneWithoutALine(t *conform.ServerT) {
 	leavesWithoutALine(t, alice, "bobby", (*conform.Peer).Reset)
 }
 
-// leavesWithoutALine finds the client's name by comparing lists, because it must send nothing.
-func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, leave func(*conform.Peer)) {
+// leavesWithoutALine returns the client's name. It finds that by comparing lists, because the client must send nothing.
+func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, leave func(*conform.Peer)) string {
 	for round := range rounds {
 		before := namesAsked(alice)
 		bob := t.Dial(fmt.Sprint(who, round+1))
@@ -267,11 +267,12 @@ func leavesWithoutALine(t *conform.ServerT, alice *conform.Peer, who string, lea
 		leave(bob)
 		if len(fresh) == 1 {
 			awaitGone(t, alice, bob, fresh[0])
-			return
+			return fresh[0]
 		}
 		t.Note("The new names in the list are %q, so this is repeated.", fresh)
 	}
 	t.Skip("it requires the name of bob, but he was never the only new client in the list")
+	return ""
 }
 
 // awaitMember lets alice publish messages until one reaches bob.

@@ -21,7 +21,7 @@ var numbers = []*conform.Check{
 		TestServer: nameFreeInAnyState,
 	},
 	{
-		ID: "given-name-free", Rule: proto.P11, Also: []proto.Rule{proto.P20, proto.P22}, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
+		ID: "given-name-free", Rule: proto.P11, Also: []proto.Rule{proto.P20, proto.P22}, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
 		Title:      "A given name is free after a close, a reset or a login",
 		Hint:       "Treat a given name like any other. Remove it when its client leaves or logs in.",
 		Needs:      []string{"given-name-skips-taken", "rename-frees", "name-free-after-close", "name-free-after-reset", "users-gone-without-a-line"},

@@ -263,6 +263,9 @@ func (c *chat) leave(m *member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.remove(m)
+	if c.has("silent-names-stay-taken") && !m.spoke {
+		c.memory.taken[m.name] = true
+	}
 	if c.has("counts-the-departed") {
 		for _, other := range c.members {
 			other.departure = time.Now()

@@ -168,7 +168,8 @@ func (c *chat) isTaken(name string) bool {
 		return false
 	case c.has("names-stay-taken"):
 		return c.memory.taken[name]
-	case c.has("given-names-stay-taken") && c.hasGiven(name):
+	case c.has("given-names-stay-taken") && c.hasGiven(name),
+		c.has("silent-names-stay-taken") && c.hasGiven(name) && c.memory.taken[name]:
 		return true
 	case c.has("finds-by-contains"):
 		return strings.Contains(c.names(), name)

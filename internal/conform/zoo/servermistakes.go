@@ -58,6 +58,7 @@ var chatFlaws = []flaw{
 	{"logs-in-once", proto.P22, "rename", "refuses a second login"},
 	{"names-stay-taken", proto.P11, "name-free-after-close", "never releases a name"},
 	{"given-names-stay-taken", proto.P11, "given-name-free", "never releases a name that it has given"},
+	{"silent-names-stay-taken", proto.P11, "given-name-free", "never releases the name of a client that has sent no line"},
 	{"ghost-after-reset", proto.P11, "users-gone-after-reset", "does not remove a client whose connection was reset"},
 	{"only-logins-leave", proto.P11, "users-gone-without-a-line", "removes only clients that have logged in"},
 	{"sync-names-free-late", proto.P11, "name-free-in-any-state", "releases the name of a client in sync mode more than two seconds late"},
