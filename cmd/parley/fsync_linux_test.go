@@ -104,6 +104,7 @@ func traceable(t *testing.T) string {
 	if err := exec.Command("strace", "true").Run(); err != nil {
 		t.Skip("strace does not work here: ", err)
 	}
+	t.Setenv("GODEBUG", "asyncpreemptoff=1") // strace fails if Go's SIGURG reaches a thread during the exit
 	program := filepath.Join(t.TempDir(), "parley")
 	if err := os.Symlink(os.Args[0], program); err != nil { // its name makes it the program: see TestMain
 		t.Fatal(err)
