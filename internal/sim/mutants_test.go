@@ -25,7 +25,7 @@ var mutants = []struct{ name, file, old, with string }{
 	{"who has gone stays", "session/life.go", "\tl.leave()\n\tl.flush()\n", "\tl.flush()\n"},
 	{"an inbox is never emptied", "session/commands.go", "s.inbox, s.aside = nil, 0", "s.aside = 0"},
 	{"the last of a group is not told", "room/alone.go", ".id <= upTo", ".id < upTo"},
-	{"a page is of a later moment", "session/commands.go", "= Page, newest,", "= Page, proto.MaxID,"},
+	{"a page is of a later moment", "session/commands.go", "= Search, newest", "= Search, proto.MaxID"},
 	{
 		"a full outbox forgets what is asked", "session/life.go",
 		"\t\t\tl.full(now)\n",

@@ -115,6 +115,8 @@ func TestOverlooked(t *testing.T) {
 					want = conform.Failed
 				case slices.Contains(uncounted, name) && strings.HasPrefix(r.Check.ID, "msg-count"):
 					want = conform.Skipped
+				case name == "space-in-given-names" && slices.Contains([]string{"given-name-skips-taken", "given-name-free"}, r.Check.ID):
+					want = conform.Skipped // no login can take such a name
 				case r.Check.ID == "spam-counts-messages" && strings.Contains(r.Message, "a second") && r.Status != conform.Failed:
 					want = r.Status // on a busy machine, ten waits for a missing answer never fit into one second
 				default:
