@@ -97,8 +97,8 @@ func (m *Memory) unshare(lines []byte) {
 const leastAnswer = 16 << 10
 
 // forAnswer returns how many bytes the next answer of the history may have. Each gets half of what is
-// free in a quarter of the limit; inboxes do not count. With more, a crowd that asks for long pages
-// would make [Memory.Relieve] trim inboxes, or disconnect readers when inboxes and writes grow.
+// free in a quarter of the limit; inboxes do not count. With more, [Memory.Relieve] would disconnect
+// readers when inboxes and writes grow. Inboxes that fill the other three quarters still lose messages.
 func (m *Memory) forAnswer() int {
 	if m == nil {
 		return proto.MaxBlock
