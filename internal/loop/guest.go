@@ -162,11 +162,21 @@ func (g *guest) endStream(dropped bool) {
 		_ = g.nc.SetWriteDeadline(past)
 	}
 	g.loop.guests.Go(func() {
-		half, ok := g.nc.(interface{ CloseWrite() error })
+		nc := g.layerToEnd(dropped)
+		half, ok := nc.(interface{ CloseWrite() error })
 		if !ok || half.CloseWrite() != nil {
-			_ = g.nc.Close()
+			_ = nc.Close()
 		}
 	})
+}
+
+// layerToEnd returns the connection below TLS if the output is dropped. A record may be incomplete
+// or missing then, so the peer would take the last record of TLS for a forgery.
+func (g *guest) layerToEnd(dropped bool) net.Conn {
+	if secure, ok := g.nc.(*tls.Conn); ok && dropped {
+		return secure.NetConn()
+	}
+	return g.nc
 }
 
 // close makes the reader close the connection.
@@ -186,14 +196,11 @@ const goodbye = time.Second
 
 // end closes the connection.
 func (g *guest) end() {
-	if secure, ok := g.nc.(*tls.Conn); ok {
-		wait := goodbye
-		if g.dropped {
-			wait = 0
-		}
-		defer time.AfterFunc(wait, func() { _ = secure.NetConn().Close() }).Stop()
+	nc := g.layerToEnd(g.dropped)
+	if secure, ok := nc.(*tls.Conn); ok {
+		defer time.AfterFunc(goodbye, func() { _ = secure.NetConn().Close() }).Stop()
 	}
-	_ = g.nc.Close()
+	_ = nc.Close()
 }
 
 // socketOf returns the socket at the bottom of a connection.

@@ -3,6 +3,8 @@ package server_test
 import (
 	"context"
 	"crypto/tls"
+	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -59,5 +61,31 @@ func TestNobodyWaitsForTheEndOfTLS(t *testing.T) {
 	}
 	if answers < 20 {
 		t.Errorf("only %d answers", answers)
+	}
+}
+
+// The server disconnects in the middle of a record, or has skipped one. So no further record may follow.
+//
+// Rules: P-71
+func TestASlowReaderOfTLSSeesAnEnd(t *testing.T) {
+	opts := options()
+	opts.SpamRate = 0
+	overTLS(t, &opts)
+	_, addrs := start(t, opts)
+	talker := join(t, addrs["chat"])
+	var slow []*tls.Conn
+	for i := range 3 { // more would be a congestion
+		c := tls.Client(dial(t, addrs["tls"]), &tls.Config{InsecureSkipVerify: true}) // any certificate will do
+		if _, err := fmt.Fprintf(c, "login slow%d\n", i); err != nil {
+			t.Fatal(err)
+		}
+		slow = append(slow, c)
+	}
+	talker.until("users", func(a string) bool { return strings.Count(a, "slow") == len(slow) })
+	talker.until("msg "+strings.Repeat("x", 1000), func(a string) bool { return a == "msgok 0" })
+	for _, c := range slow {
+		if _, err := io.Copy(io.Discard, c); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Error(err)
+		}
 	}
 }
