@@ -418,6 +418,6 @@ func (s *Session) answerInbox() {
 	}
 	s.out.push(owned(proto.AppendInbox(nil, messages.len())), s.limits)
 	for m := range messages.all() {
-		s.out.push(owned(onWire(m, s.stamped)), s.limits)
+		s.out.push(inAnswer(m, s.stamped), s.limits)
 	}
 }

@@ -72,10 +72,17 @@ func (b *inbox) trim(size int) (dropped int) {
 	return dropped
 }
 
-// onWire returns a line of the inbox as it is sent.
-func onWire(l hub.Line, stamped bool) []byte {
-	if !stamped {
-		return l.Bytes
+// leastShared is the size from which a line counts once for all answers (P-74). That takes a record
+// of about half this size, so a shorter line counts for each answer.
+const leastShared = 128
+
+// inAnswer returns a line of the inbox as it is sent.
+func inAnswer(l hub.Line, stamped bool) entry {
+	switch {
+	case stamped:
+		return owned(append(proto.AppendStamp(nil, l.Stamp), l.Bytes...))
+	case len(l.Bytes) < leastShared:
+		return owned(l.Bytes)
 	}
-	return append(proto.AppendStamp(nil, l.Stamp), l.Bytes...)
+	return entry{bytes: l.Bytes, kind: shared}
 }

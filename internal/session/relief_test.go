@@ -181,3 +181,28 @@ func TestReadersLeaveInboxesTheirRoom(t *testing.T) {
 		t.Errorf("%d of %d bytes are held", r.opts.Memory.Held(), limit)
 	}
 }
+
+// Inboxes share their public lines, and so do the answers that are made of them.
+//
+// Rules: P-74
+func TestReadersOfInboxesShareTheirLines(t *testing.T) {
+	const limit, members = 8 << 20, 20
+	r, talker := withInboxes(t, limit, 0)
+	var readers []*peer
+	for range members {
+		p := r.join()
+		p.expect("sync\n", "modeok")
+		readers = append(readers, p)
+	}
+	for r.opts.Memory.Held() < limit*9/10 {
+		talker.expect("msg "+strings.Repeat("x", 1000)+"\n", fmt.Sprint("msgok ", members))
+	}
+	for _, p := range readers {
+		p.deaf = true
+		p.send("inbox\n")
+	}
+	if held := r.opts.Memory.Held(); held > limit/4 || held < limit*9/10/members {
+		t.Errorf("%d of %d bytes are held", held, limit)
+	}
+	r.endAll()
+}
