@@ -120,10 +120,15 @@ func (s *Server) relieve() {
 	for p := range s.peers {
 		p.Touch()
 	}
-	s.memoryDrops.Add(uint64(r.Dropped))
-	cut := s.memoryCuts.Add(uint64(r.Disconnected))
-	if s.reliefLogged.due() {
-		s.log.Warn("memory limit reached: the largest inboxes lost messages, or the largest outboxes were disconnected",
-			"messages_dropped_so_far", s.memoryDrops.Load(), "disconnected_so_far", cut, "held_bytes", s.sessions.Memory.Held())
+	s.reportRelief(r, s.sessions.Memory.Held())
+}
+
+// reportRelief counts and logs a relief. Each kind of loss has its own line, so that neither hides the other.
+func (s *Server) reportRelief(r session.Relief, held int) {
+	if all := s.memoryDrops.Add(uint64(r.Dropped)); r.Dropped > 0 && s.dropsLogged.due() {
+		s.log.Warn("memory limit reached: the largest inboxes lost messages", "messages_dropped_so_far", all, "held_bytes", held)
+	}
+	if all := s.memoryCuts.Add(uint64(r.Disconnected)); r.Disconnected > 0 && s.cutsLogged.due() {
+		s.log.Warn("memory limit reached: disconnected the clients with the largest outboxes", "disconnected_so_far", all, "held_bytes", held)
 	}
 }

@@ -93,7 +93,8 @@ type Server struct {
 	memoryDrops      atomic.Uint64 // messages that inboxes lost because of the memory limit
 	memoryCuts       atomic.Uint64 // sessions disconnected because of it
 	memoryResets     atomic.Uint64 // connections reset because of the cgroup's limit
-	reliefLogged     seldom
+	dropsLogged      seldom
+	cutsLogged       seldom
 	congestionLogged seldom
 
 	// Owned by the loop.
