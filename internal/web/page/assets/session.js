@@ -149,7 +149,7 @@ export class Session {
     const show = () => chat.addHistory(held.splice(0), from);
     for (let more = !first, missed = 0; more;) {
       if (missed >= maxMissed) {
-        last = await this.#loadNewest(from, true);
+        last = await this.#loadNewest(from, last);
         break;
       }
       const { line, block } = await this.#wire.request(`history since ${last}`).catch((error) => {
@@ -159,7 +159,7 @@ export class Session {
       // The server has had these for a long time, for example in a file that one start did not use.
       if (chat.room.newest === 0 && shown && block[0]?.time && block[0].time <= shown.time) {
         chat.gapNext = false;
-        last = await this.#loadNewest(0, true);
+        last = await this.#loadNewest(0, 0);
         break;
       }
       if (block.length === 0 || (line.gap && block[0].id > last + 1)) show();
@@ -196,9 +196,9 @@ export class Session {
    * Loads the newest messages, if the server does not know our last one (X-7) or if we have
    * missed too many.
    * @param {number} last
-   * @param {boolean} missedMany
+   * @param {number} upTo a later block replaces ours
    */
-  async #loadNewest(last, missedMany = false) {
+  async #loadNewest(last, upTo = Infinity) {
     const { line, block } = await this.#wire.request(`history ${pageSize}`);
     this.#missedAfter = line.kind === "block" ? Infinity : last || this.lastRead;
     if (line.kind === "block" && block.length === 0) {
@@ -207,7 +207,7 @@ export class Session {
       return 0;
     }
     const newest = block.at(-1)?.id ?? last;
-    if (missedMany || newest < last) this.#chat.clearHistory();
+    if ((block[0]?.id ?? Infinity) > upTo || newest < last) this.#chat.clearHistory();
     this.#chat.room.complete = false; // there may be more than one block, even if the room was empty before
     this.#chat.addHistory(block, last || this.lastRead);
     return newest;

@@ -272,6 +272,16 @@ test("after too many missed messages, none without an ID hides that older ones c
   assert.deepEqual(texts(), ["newest"]);
 });
 
+test("the newest messages count once if they continue those that were missed", async () => {
+  await greet(["history 1", line(1, "bob", "seen")]);
+  chat.setSeen(false);
+  const missed = (from, length) => [`history ${length}`, ...Array.from({ length }, (_, i) => line(from + i, "bob", "missed"))];
+  await greetAgain(missed(2, 1000));
+  for (let from = 1002; from < 5000; from += 1000) await socket.receive(...missed(from, 1000));
+  await socket.receive(...missed(4903, 100));
+  assert.deepEqual([chat.unread, chat.room.firstNew?.id], [5001, 2]);
+});
+
 test("short blocks do not end a catch-up early (P-74)", async () => {
   await greet(["history 1", line(1, "bob", "seen")]);
   await greetAgain(["history 1", line(2, "bob", "missed")]);
