@@ -88,3 +88,30 @@ func TestSpam(t *testing.T) {
 		t.Errorf("the log has %q", got)
 	}
 }
+
+// TestGapInAQuietRoom gets no answer to its request for missed messages, and no later message that
+// could have the mark.
+//
+// Rules: X-7, X-10
+func TestGapInAQuietRoom(t *testing.T) {
+	const markAtEnd = `getComputedStyle(document.querySelector("#log"), "::after").content.includes("missing")`
+	s := serve(t, "--spam-rate", "0")
+	c, n := s.dial(), s.proxy()
+	c.lines(0, 40)
+	tb := s.open(390, 844)
+	tb.waitText("line 39")
+	tb.run(`const { send } = WebSocket.prototype;
+		WebSocket.prototype.send = function (line) { send.call(this, line.replace("history since", "refuse")); }`)
+	n.block(true)
+	n.disconnect()
+	tb.wait(`document.body.dataset.state !== "anonymous"`)
+	c.lines(40, 45)
+	n.block(false)
+	tb.wait(markAtEnd)
+	tb.shot("narrow-gap")
+	if tb.do(twoFrames); !get[bool](tb, following) {
+		t.Error("the mark has stopped the log")
+	}
+	c.lines(45, 46)
+	tb.wait(`document.querySelector("#log .message:last-child .gap") !== null && !` + markAtEnd)
+}

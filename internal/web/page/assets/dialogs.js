@@ -9,7 +9,6 @@ import { clock, day } from "./text.js";
 /** @import { Line } from "./protocol.js" */
 /** @import { Session } from "./session.js" */
 
-/** A dialog that the user opens with a button. */
 class Dialog {
   #dialog;
   #done;

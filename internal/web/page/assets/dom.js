@@ -2,7 +2,6 @@
 import { hue } from "./text.js";
 
 /**
- * Returns the element of the page with this ID.
  * @template {HTMLElement} [T=HTMLElement]
  * @param {string} id
  * @param {new () => T} type

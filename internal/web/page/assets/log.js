@@ -218,6 +218,7 @@ export class LogView {
     // A screen reader announces new messages, but not a whole history.
     const many = [...this.#drawn.keys()].filter((m) => !before.has(m)).length > maxAnnounced;
     this.#box.ariaBusy = String(switched || many);
+    this.#box.classList.toggle("gap", c.name === "" && this.#chat.gapNext);
     arrange(this.#box, elements);
     if (focused && !this.#box.contains(document.activeElement)) this.#box.focus({ preventScroll: true });
     this.#restorePosition();
@@ -439,7 +440,6 @@ export function messageClasses(m, before, firstNew, me, mentioned = mentions(m.t
 }
 
 /**
- * Makes the line above a message, with its sender.
  * @param {string} name
  * @param {...(Node | string)} more
  */

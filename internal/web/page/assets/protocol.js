@@ -71,7 +71,6 @@ export function parse(raw) {
 }
 
 /**
- * Returns the meaning of a line, and its rules.
  * @param {"out" | "in"} direction
  * @param {string} line
  */

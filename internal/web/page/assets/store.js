@@ -41,7 +41,6 @@ function store(storage) {
 /** Shared by all tabs of this browser. */
 export const local = store(() => localStorage);
 
-/** For this tab only. */
 export const tab = store(() => sessionStorage);
 
 /** @param {string} theme "light", "dark", or "" for the system's */

@@ -6,7 +6,6 @@ import { chunks, spelled, tamed, visibleOf } from "./text.js";
 
 /** @typedef {"in" | "out" | "note"} Direction */
 
-/** The view has the last lines, up to this many. */
 const maxLines = 500;
 
 /**
