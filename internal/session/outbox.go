@@ -2,7 +2,6 @@ package session
 
 import (
 	"bytes"
-	"slices"
 
 	"parley/internal/hub"
 	"parley/proto"
@@ -30,6 +29,7 @@ type entry struct {
 	own    int32    // bytes of memory released with it
 	kind   entryKind
 	public bool // its array may be much larger, and has messages for all outboxes
+	stale  bool // newer messages no longer displace it; see [outbox.hearNoMore]
 }
 
 // entryKind tells where the lines of an entry come from.
@@ -114,7 +114,7 @@ func (o *outbox) deliver(lines []byte, own int, m *Memory) {
 }
 
 // isShared reports whether the entry's array counts through [Memory.share].
-func (e *entry) isShared() bool { return e.kind == shared || e.kind == behind && e.public }
+func (e *entry) isShared() bool { return e.kind == shared || e.public && (e.kind == behind || e.stale) }
 
 func (o *outbox) add(e entry) {
 	before := o.queue.size()
@@ -136,32 +136,26 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
-// nobody else uses, so they are copied. If they are too many for that, the whole array counts.
-// The array of a message behind a place does so already, once for all outboxes.
+// nobody else uses, so they are copied. If they are too many for that, the whole array counts,
+// once for all outboxes. The array of a message behind a place does so already.
 func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	if !o.heard {
 		return // a client can repeat sync thousands of times in one read
 	}
 	o.heard = false
 	copies := !m.overrun() && (!leaves || o.waiting <= backlog) // thousands can come here in one round
-	counted := make(map[*byte]bool)                             // by arrayOf
-	for i := range slices.Backward(o.queue.all()) {             // the newest entry of an array releases it
-		e := &o.queue.all()[i]
-		if !e.public || e.isShared() && !copies {
-			continue
+	for i := range o.queue.all() {
+		switch e := &o.queue.all()[i]; {
+		case e.public && copies:
+			if e.isShared() {
+				m.unshare(e.bytes)
+			}
+			e.bytes, e.own, e.public = bytes.Clone(e.bytes), int32(len(e.bytes)), false
+			o.held += len(e.bytes)
+		case e.public && !e.isShared():
+			e.stale = true
+			m.share(e.bytes, hub.Holds(e.bytes))
 		}
-		if e.isShared() {
-			m.unshare(e.bytes)
-		}
-		size := 0
-		switch array := arrayOf(e.bytes); {
-		case copies:
-			e.bytes, size = bytes.Clone(e.bytes), len(e.bytes)
-		case !counted[array]:
-			counted[array], size = true, hub.Holds(e.bytes)
-		}
-		o.held += size
-		e.own, e.public = int32(size), false
 	}
 }
 

@@ -251,22 +251,31 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 	}
 }
 
-// A peer that leaves with much output gets no copies. Each array that it holds counts once, until
-// its last message is sent.
+// Peers that leave with much output get no copies. Each array that they hold counts once for all of
+// them, until its last message is sent.
 //
 // Rules: P-74
 func TestLeaverCountsItsArrays(t *testing.T) {
-	var o outbox
+	var o, other outbox
 	var spools [2]hub.Spool
 	const line, each = "msg bob a\n", 5
-	o.push(entry{bytes: make([]byte, backlog)}, nil)
+	l := &Limits{Memory: NewMemory(1<<20, func() {})}
+	o.push(entry{bytes: make([]byte, backlog)}, l)
+	other.push(entry{bytes: make([]byte, backlog)}, l)
 	for i := range 2 * each {
-		o.deliver(spools[i%2].Store([]byte(line)), 0, nil)
+		message := spools[i%2].Store([]byte(line))
+		o.deliver(message, 0, l.Memory)
+		other.deliver(message, 0, l.Memory)
 	}
-	o.hearNoMore(true, nil)
+	o.hearNoMore(true, l.Memory)
+	other.hearNoMore(true, l.Memory)
+	if got := l.Memory.Held() + o.held + other.held - 2*o.queue.size(); got != 2*hub.SpoolSize {
+		t.Errorf("%d bytes count for two arrays", got)
+	}
+	other.drop(l)
 	for arrays, sent := range []int{0, backlog + (2*each-1)*len(line), len(line)} {
-		o.took(sent, nil)
-		if got, want := o.held-o.queue.size(), (2-arrays)*hub.SpoolSize; got != want {
+		o.took(sent, l)
+		if got, want := l.Memory.Held()+o.held-o.queue.size(), (2-arrays)*hub.SpoolSize; got != want {
 			t.Errorf("%d bytes count, want %d", got, want)
 		}
 	}
@@ -311,8 +320,8 @@ func TestNoCopiesFarAboveTheLimit(t *testing.T) {
 	m.add(300)
 	o.deliver(message, 0, nil)
 	o.hearNoMore(false, m)
-	if e := o.queue.newest(); &e.bytes[0] != &message[0] || int(e.own) < cap(message) {
-		t.Errorf("the message is copied, or only %d bytes of its array count", e.own)
+	if e := o.queue.newest(); &e.bytes[0] != &message[0] || o.part(m) < cap(message) {
+		t.Errorf("the message is copied, or only %d bytes of its array count", o.part(m))
 	}
 }
 
