@@ -91,6 +91,7 @@ func TestMetrics(t *testing.T) {
 		`parley_connections_refused_total 1`,
 		`parley_queued_bytes 0`,
 		`parley_held_bytes `,
+		`parley_memory_disconnects_total 0`,
 		`parley_memory_drops_total 0`,
 		`parley_sessions_ended_total{reason="memory_limit"} 0`,
 		`parley_sessions_ended_total{reason="slow_reader"} 0`,

@@ -90,6 +90,7 @@ func (s *Server) registerSessions(r registry) {
 			return held
 		})
 	r.gauge("parley_held_limit_bytes", "Limit of parley_held_bytes, a share of --memory-limit.", s.sessions.Memory.Limit)
+	r.counter("parley_memory_disconnects_total", "Clients disconnected at the memory limit, even if they were leaving.", s.memoryCuts.Load)
 	r.counter("parley_memory_drops_total", "Oldest messages of the largest inboxes, dropped at the memory limit.", s.memoryDrops.Load)
 	r.counter("parley_memory_shortened_total", "Queries of the history with less room, because memory was short.", s.stats.Shortened.Load)
 	r.counter("parley_memory_resets_total", "Connections with the largest buffers in the kernel, reset because the container was nearly full.", s.memoryResets.Load)
