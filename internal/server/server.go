@@ -83,7 +83,7 @@ type Server struct {
 
 	stats            session.Stats
 	refusals         atomic.Uint64 // refused connections
-	refusalLogged    seldom
+	refusalLogged    sync.Map      // a *seldom for the name of each limit
 	foreignLogged    seldom
 	strippedLogged   seldom
 	headerLogged     seldom

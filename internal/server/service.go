@@ -272,10 +272,10 @@ func (s *Server) refuse(svc *service, remote netip.AddrPort, at place, why refus
 	return r
 }
 
-// tellRefusal counts a refusal and logs it, at most once a second.
+// tellRefusal counts a refusal and logs it, at most once a second for each limit.
 func (s *Server) tellRefusal(svc *service, remote netip.AddrPort, limit string) {
 	total := s.refusals.Add(1)
-	if !s.refusalLogged.due() {
+	if logged, _ := s.refusalLogged.LoadOrStore(limit, new(seldom)); !logged.(*seldom).due() {
 		return
 	}
 	s.log.Warn("connection refused", "service", svc.name, "remote", remote.String(),
