@@ -92,9 +92,7 @@ func (v *visit) counted(allowed bool, flag string) bool {
 		return true
 	}
 	s := v.svc.server
-	if total := s.overBudget.Add(1); s.budgetLogged.due() {
-		s.log.Warn("command refused: its address exceeds a limit", "limit", flag, "remote", v.remote.String(), "refused_so_far", total)
-	}
+	s.seldom.WarnOfLimit("command refused: its address exceeds a limit", flag, "remote", v.remote.String(), "refused_so_far", s.overBudget.Add(1))
 	return false
 }
 

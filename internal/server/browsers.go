@@ -59,21 +59,16 @@ func origins(opts Options) (own []web.Origin) {
 // logForeign logs a request with a foreign Host or Origin, and the setting that would
 // allow it, at most once a second.
 func (s *Server) logForeign(header, value, allow string) {
-	if !s.foreignLogged.due() {
-		return
-	}
 	attrs := []any{"header", header, "value", excerpt(value)}
 	if allow != "" {
 		attrs = append(attrs, "allow_with", "--web-origin "+excerpt(allow))
 	}
-	s.log.Warn("browser refused: its Host or Origin is not ours", attrs...)
+	s.seldom.Warn("browser refused: its Host or Origin is not ours", attrs...)
 }
 
 // logStripped logs a request for a WebSocket without its Upgrade, at most once a second.
 func (s *Server) logStripped() {
-	if s.strippedLogged.due() {
-		s.log.Warn("a proxy does not pass WebSockets: let it use HTTP/1.1, and send the headers Upgrade and Connection")
-	}
+	s.seldom.Warn("a proxy does not pass WebSockets: let it use HTTP/1.1, and send the headers Upgrade and Connection")
 }
 
 // browser is a session over WebSocket; its close frame gives the reason for the end.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"log"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -38,7 +37,7 @@ func (s *Server) newHTTP(handler http.Handler, answer time.Duration, changed fun
 		WriteTimeout:   answer,
 		IdleTimeout:    idleTimeout,
 		MaxHeaderBytes: maxHeader,
-		ErrorLog:       log.New(&httpReports{log: s.log}, "", 0), //nolint:forbidigo // the server takes no other kind of log
+		ErrorLog:       log.New(httpReports{s.seldom}, "", 0), //nolint:forbidigo // the server takes no other kind of log
 		ConnContext: func(ctx context.Context, nc net.Conn) context.Context {
 			return context.WithValue(ctx, visitorKey{}, visitorOf(nc))
 		},
@@ -178,15 +177,10 @@ func visitorOf(nc net.Conn) *visitor {
 // httpReports writes the messages of Go's HTTP server to our log, for example failed
 // handshakes, at most once a second. By default that server writes to standard error, which may
 // block.
-type httpReports struct {
-	log    *slog.Logger
-	logged seldom
-}
+type httpReports struct{ log *seldom }
 
-func (r *httpReports) Write(text []byte) (int, error) {
-	if r.logged.due() {
-		r.log.Info("HTTP reports", "error", excerpt(strings.TrimSpace(string(text))))
-	}
+func (r httpReports) Write(text []byte) (int, error) {
+	r.log.Info("HTTP reports", "error", excerpt(strings.TrimSpace(string(text))))
 	return len(text), nil
 }
 

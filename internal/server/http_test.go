@@ -55,7 +55,7 @@ func TestEveryPhaseEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &Server{log: slog.New(slog.DiscardHandler)}
+				s := silent()
 				s.sessions.WriteTimeout = time.Hour // the least of it ends
 				ln := make(pipes)
 				v := &visits{ln, &service{server: s}, newGate(1, Admission{})}
@@ -108,7 +108,7 @@ func taken(g *gate) int {
 
 // HTTP and the chat share the descriptors so that neither gets those of the other.
 func TestShareFiles(t *testing.T) {
-	s := &Server{log: slog.New(slog.DiscardHandler)}
+	s := silent()
 	files := fileLimit()
 	if files == 0 {
 		t.Skip("no limit on open files")
@@ -159,12 +159,18 @@ func TestFewAreClosing(t *testing.T) {
 	}
 }
 
+// silent returns a server that has nothing but a log, which discards all lines.
+func silent() *Server {
+	log := slog.New(slog.DiscardHandler)
+	return &Server{log: log, seldom: newSeldom(log)}
+}
+
 // A client chooses its Host, and the cipher suites that a failed handshake lists.
 func TestLogQuotesLittle(t *testing.T) {
 	var log strings.Builder
-	s, long := &Server{log: slog.New(slog.NewTextHandler(&log, nil))}, strings.Repeat("x", 8000)
+	s, long := &Server{seldom: newSeldom(slog.New(slog.NewTextHandler(&log, nil)))}, strings.Repeat("x", 8000)
 	s.logForeign("Host", long, long)
-	io.WriteString(&httpReports{log: s.log}, long)
+	io.WriteString(httpReports{s.seldom}, long)
 	if log.Len() > 2000 {
 		t.Errorf("the log has %d bytes", log.Len())
 	}
@@ -187,7 +193,7 @@ func (p pipelined) Write(b []byte) (int, error) { p.answered(); return len(b), n
 func TestRequestsTakeTurns(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const requests = 40
-	s, ln := &Server{log: slog.New(slog.DiscardHandler)}, make(pipes, 1)
+	s, ln := silent(), make(pipes, 1)
 	s.sessions.WriteTimeout = time.Hour
 	var answers atomic.Int64
 	answered := func() {
@@ -222,7 +228,7 @@ func (f *flaky) Accept() (_ net.Conn, err error) {
 
 // Go's HTTP server ends for good after most errors of accept, such as a lack of memory.
 func TestPageOutlivesFailedAccept(t *testing.T) {
-	s := &Server{log: slog.New(slog.DiscardHandler)}
+	s := silent()
 	v := &visits{&flaky{errs: []error{syscall.ENOMEM, net.ErrClosed}}, &service{server: s}, newGate(1, Admission{})}
 	if err := s.newHTTP(nil, time.Hour, s.ignoreBodies).Serve(v); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("the page has ended with %v", err)

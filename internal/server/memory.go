@@ -92,11 +92,9 @@ func (s *Server) guardBuffers() (stop func()) {
 	for _, a := range s.Addrs() {
 		ports = append(ports, a.Addr.Port)
 	}
-	var logged seldom
 	report := func(resets int) {
-		if all := s.memoryResets.Add(uint64(resets)); logged.due() {
-			s.log.Warn("the container is nearly out of memory: reset the connections with the largest buffers in the kernel", "reset_so_far", all)
-		}
+		s.seldom.Warn("the container is nearly out of memory: reset the connections with the largest buffers in the kernel",
+			"reset_so_far", s.memoryResets.Add(uint64(resets)))
 	}
 	var guard sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.Background())
@@ -125,10 +123,10 @@ func (s *Server) relieve() {
 
 // reportRelief counts and logs a relief. Each kind of loss has its own line, so that neither hides the other.
 func (s *Server) reportRelief(r session.Relief, held int) {
-	if all := s.memoryDrops.Add(uint64(r.Dropped)); r.Dropped > 0 && s.dropsLogged.due() {
-		s.log.Warn("memory limit reached: the largest inboxes lost messages", "messages_dropped_so_far", all, "held_bytes", held)
+	if all := s.memoryDrops.Add(uint64(r.Dropped)); r.Dropped > 0 {
+		s.seldom.Warn("memory limit reached: the largest inboxes lost messages", "messages_dropped_so_far", all, "held_bytes", held)
 	}
-	if all := s.memoryCuts.Add(uint64(r.Disconnected)); r.Disconnected > 0 && s.cutsLogged.due() {
-		s.log.Warn("memory limit reached: disconnected the clients with the largest outboxes", "disconnected_so_far", all, "held_bytes", held)
+	if all := s.memoryCuts.Add(uint64(r.Disconnected)); r.Disconnected > 0 {
+		s.seldom.Warn("memory limit reached: disconnected the clients with the largest outboxes", "disconnected_so_far", all, "held_bytes", held)
 	}
 }

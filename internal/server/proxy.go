@@ -87,9 +87,7 @@ func (svc *service) readHeader(nc *net.TCPConn) (p proxied, ok bool) {
 	}
 	header, err := proxyproto.Read(p.in)
 	if err != nil {
-		if s.headerLogged.due() {
-			s.log.Warn("no PROXY header from an address of --proxy-protocol", "service", svc.name, "remote", p.client.String(), "error", err)
-		}
+		s.seldom.Warn("no PROXY header from an address of --proxy-protocol", "service", svc.name, "remote", p.client.String(), "error", err)
 		_ = nc.Close()
 		return p, false
 	}

@@ -3,26 +3,57 @@ package server
 import (
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"parley/internal/session"
 )
 
-// A clock that is set back must not silence the log until it has caught up.
-func TestLogAfterClockStepsBack(t *testing.T) {
-	var s seldom
-	s.last.Store(time.Now().Add(time.Hour).UnixNano())
-	if !s.due() {
-		t.Error("the log is silent")
-	}
+// The log once ended with 14 disconnections where there were 86.
+func TestLogEndsWithTheTotal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		s := newSeldom(slog.New(slog.NewTextHandler(&log, nil)))
+		expect := func(want ...string) {
+			t.Helper()
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			var got []string
+			for line := range strings.Lines(log.String()) {
+				_, attrs, _ := strings.Cut(strings.TrimSpace(line), "msg=full ")
+				got = append(got, attrs)
+			}
+			if log.Reset(); !slices.Equal(got, want) {
+				t.Errorf("the log has %q, want %q", got, want)
+			}
+		}
+		for total := range 5 {
+			s.Warn("full", "total", total+1)
+		}
+		expect("total=1")
+		time.Sleep(1500 * time.Millisecond)
+		s.Warn("full", "total", 6)
+		expect("total=5 lines_skipped=3")
+		time.Sleep(time.Minute)
+		expect("total=6")
+
+		s.Warn("full", "total", 7)
+		s.Warn("full", "total", 8)
+		expect("total=7")
+		s.Flush()
+		expect("total=8")
+		time.Sleep(time.Minute)
+		expect()
+	})
 }
 
 // Rules: P-74
 func TestLostMessagesHideNoDisconnection(t *testing.T) {
 	var log strings.Builder
-	s := &Server{log: slog.New(slog.NewTextHandler(&log, nil))}
+	s := &Server{seldom: newSeldom(slog.New(slog.NewTextHandler(&log, nil)))}
 	s.reportRelief(session.Relief{Dropped: 5}, 0)
 	s.reportRelief(session.Relief{Disconnected: 3}, 0)
 	if got := log.String(); !strings.Contains(got, "messages_dropped_so_far=5") || !strings.Contains(got, "disconnected_so_far=3") {
@@ -33,7 +64,7 @@ func TestLostMessagesHideNoDisconnection(t *testing.T) {
 // A banned client in an endless loop must not hide that the server is full.
 func TestEachLimitIsLogged(t *testing.T) {
 	var log strings.Builder
-	s := &Server{log: slog.New(slog.NewTextHandler(&log, nil))}
+	s := &Server{seldom: newSeldom(slog.New(slog.NewTextHandler(&log, nil)))}
 	for _, limit := range []string{notAllowed, "total"} {
 		s.tellRefusal(&service{}, netip.AddrPort{}, limit)
 	}

@@ -81,21 +81,13 @@ type Server struct {
 	certificate *certificate
 	secure      *tls.Config
 
-	stats            session.Stats
-	refusals         atomic.Uint64 // refused connections
-	refusalLogged    sync.Map      // a *seldom for the name of each limit
-	foreignLogged    seldom
-	strippedLogged   seldom
-	headerLogged     seldom
-	handshakeLogged  seldom
-	overBudget       atomic.Uint64 // refused commands
-	budgetLogged     seldom
-	memoryDrops      atomic.Uint64 // messages that inboxes lost because of the memory limit
-	memoryCuts       atomic.Uint64 // sessions disconnected because of it
-	memoryResets     atomic.Uint64 // connections reset because of the cgroup's limit
-	dropsLogged      seldom
-	cutsLogged       seldom
-	congestionLogged seldom
+	seldom       *seldom // the log for events that clients cause
+	stats        session.Stats
+	refusals     atomic.Uint64 // refused connections
+	overBudget   atomic.Uint64 // refused commands
+	memoryDrops  atomic.Uint64 // messages that inboxes lost because of the memory limit
+	memoryCuts   atomic.Uint64 // sessions disconnected because of it
+	memoryResets atomic.Uint64 // connections reset because of the cgroup's limit
 
 	// Owned by the loop.
 	peers    map[peer]struct{} // everybody who is connected
@@ -136,6 +128,7 @@ func Listen(opts Options) (*Server, error) {
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
+	s.seldom = newSeldom(s.log)
 	s.accepting, s.stopAccepting = context.WithCancel(context.Background())
 	if err := s.openTLS(opts); err != nil {
 		return nil, err
@@ -389,6 +382,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if s.stopGuard != nil {
 		defer s.stopGuard() // buffers still grow during a stop
 	}
+	defer s.seldom.Flush()
 	err := s.drain(ctx)
 	s.closeRoom(ctx)
 	s.closeServices(nil) // the administrator could watch so far; now another server can start

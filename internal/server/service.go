@@ -177,8 +177,8 @@ func (svc *service) host(nc net.Conn, at place) {
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)
 		defer cancel()
 		if err := secure.HandshakeContext(ctx); err != nil {
-			if left := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); !left && s.handshakeLogged.due() { // a health check leaves
-				s.log.Info("no TLS handshake", "service", svc.name, "remote", remote.String(), "error", excerpt(err.Error()))
+			if left := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); !left { // a health check leaves
+				s.seldom.Info("no TLS handshake", "service", svc.name, "remote", remote.String(), "error", excerpt(err.Error()))
 			}
 			_ = nc.Close()
 			at.leave()
@@ -274,25 +274,11 @@ func (s *Server) refuse(svc *service, remote netip.AddrPort, at place, why refus
 
 // tellRefusal counts a refusal and logs it, at most once a second for each limit.
 func (s *Server) tellRefusal(svc *service, remote netip.AddrPort, limit string) {
-	total := s.refusals.Add(1)
-	if logged, _ := s.refusalLogged.LoadOrStore(limit, new(seldom)); !logged.(*seldom).due() {
-		return
-	}
-	s.log.Warn("connection refused", "service", svc.name, "remote", remote.String(),
-		"limit", limit, "refused_so_far", total)
+	s.seldom.WarnOfLimit("connection refused", limit, "service", svc.name, "remote", remote.String(), "refused_so_far", s.refusals.Add(1))
 }
 
 // remoteOf returns the address of the peer, or the zero value without a network.
 func remoteOf(nc net.Conn) netip.AddrPort {
 	at, _ := netip.ParseAddrPort(nc.RemoteAddr().String())
 	return at
-}
-
-// seldom limits how often a log line is written.
-type seldom struct{ last atomic.Int64 } // in ns since 1970
-
-// due reports whether a second has passed since it last returned true, or the clock was set back.
-func (s *seldom) due() bool {
-	now, last := time.Now().UnixNano(), s.last.Load()
-	return time.Duration(now-last).Abs() >= time.Second && s.last.CompareAndSwap(last, now)
 }

@@ -70,9 +70,7 @@ func (m *member) Closed() {
 }
 
 func (s *Server) logCongestion() {
-	if s.congestionLogged.due() {
-		s.log.Warn("many clients are behind, so senders of long messages are blocked: the server's network may be overloaded")
-	}
+	s.seldom.Warn("many clients are behind, so senders of long messages are blocked: the server's network may be overloaded")
 }
 
 // chatSessions yields the session of each connection of the chat. The loop calls it.
