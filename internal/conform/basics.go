@@ -216,7 +216,7 @@ const Lingering = time.Second
 func (t *T) Lingers(end func(nth int) (p *Peer, asked time.Time)) (wrong string) {
 	for nth := range 2 {
 		p, asked := end(nth)
-		if wrong = p.endsInOrder(asked); wrong != "" {
+		if wrong = p.EndsInOrder(asked); wrong != "" {
 			return wrong
 		}
 	}
@@ -225,21 +225,14 @@ func (t *T) Lingers(end func(nth int) (p *Peer, asked time.Time)) (wrong string)
 	return p.lingersInSilence(asked)
 }
 
-// EndsAtOnce checks that EOF follows the last line (P-15).
-func (p *Peer) EndsAtOnce() (wrong string) {
+// EndsInOrder checks that EOF follows the last line, and that the server then reads for a second from a
+// client that keeps sending (P-15). asked is a time before the request that made it end the connection.
+func (p *Peer) EndsInOrder(asked time.Time) (wrong string) {
 	line, err := p.next(Lingering / 2)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return "EOF did not follow the last line"
 	}
 	p.judgeEnd(line, err)
-	return ""
-}
-
-// endsInOrder is [T.Lingers] for a client that keeps sending.
-func (p *Peer) endsInOrder(asked time.Time) (wrong string) {
-	if wrong = p.EndsAtOnce(); wrong != "" {
-		return wrong
-	}
 	p.t.Note("EOF has arrived, and %s keeps sending. The server must read for a second, then close the socket.", p.Who)
 	const pause = Lingering / 10
 	for sent := 0; ; sent++ {

@@ -113,11 +113,11 @@ var framing = []*conform.Check{
 		TestServer: lineTooLong,
 	},
 	{
-		ID: "browser-with-a-long-path", Rule: proto.P17, Also: []proto.Rule{proto.P8}, Phase: conform.Last, Step: answersFrom, Points: 1, Strict: true,
+		ID: "browser-with-a-long-path", Rule: proto.P17, Also: []proto.Rule{proto.P8, proto.P15}, Phase: conform.Last, Step: answersFrom, Points: 1, Strict: true,
 		Access:     conform.WithoutToken,
 		Title:      "The server also ends a browser's connection if its first line is too long",
-		Hint:       "Store the last bytes of a first line that you skip. If it ends in HTTP/1.0 or HTTP/1.1, close.",
-		Needs:      []string{"browser-refused", "line-too-long"},
+		Hint:       "Store the last bytes of a first line that you skip. If it ends in HTTP/1.0 or HTTP/1.1, end the connection as for any browser.",
+		Needs:      []string{"browser-refused", "line-too-long", "ends-in-order"},
 		TestServer: browserWithALongPath,
 	},
 }

@@ -223,3 +223,32 @@ func TestLateEndOfARefusal(t *testing.T) {
 		}
 	}
 }
+
+// tirelessConn makes a server seem to read for ever from a connection that begins with opening.
+type tirelessConn struct {
+	net.Conn
+	opening string
+	refused bool
+}
+
+func (c *tirelessConn) Write(p []byte) (int, error) {
+	if c.refused {
+		return len(p), nil
+	}
+	c.refused = strings.HasPrefix(string(p), c.opening)
+	return c.Conn.Write(p)
+}
+
+// Rules: P-15
+func TestEachRefusalLingersForASecond(t *testing.T) {
+	t.Parallel()
+	for opening, check := range map[string]string{"\x00\x03": "ends-in-order", "\x01\x64": "ends-in-order", "POST /a": "browser-with-a-long-path"} {
+		t.Run(fmt.Sprintf("%x", opening), func(t *testing.T) {
+			t.Parallel()
+			opts := through(parley(t, block), func(c net.Conn) net.Conn { return &tirelessConn{Conn: c, opening: opening} })
+			if r := runAlone(t, check, opts); !strings.Contains(r.Message, "still reading") {
+				t.Errorf("%s %s: %s", check, r.Status, r.Message)
+			}
+		})
+	}
+}

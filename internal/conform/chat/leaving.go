@@ -329,13 +329,13 @@ func browserWithALongPath(t *conform.ServerT) {
 	bob := t.Connect("bob")
 	t.Note("A web page chooses the length of the path.")
 	late := t.InTime(func(attempt int) string {
-		browser := t.Dial(fmt.Sprint("firefox", attempt))
+		browser, asked := t.Dial(fmt.Sprint("firefox", attempt)), time.Now()
 		browser.SendTogether("POST /"+strings.Repeat("a", limit)+" HTTP/1.1\r", "msg "+t.Text("forged"))
 		browser.ExpectLine("cmderr line too long")
-		return browser.EndsAtOnce()
+		return browser.EndsInOrder(asked)
 	})
 	if late != "" {
-		t.Fail(conform.Closed, "the last line, and EOF immediately after it", "%s", late)
+		t.Fail(conform.Closed, orderlyEnd, "%s", late)
 	}
 	bob.Quiet()
 }

@@ -199,6 +199,9 @@ func silentOwnsItsName(t *conform.ServerT) {
 	}
 }
 
+// orderlyEnd is what P-15 asks for.
+var orderlyEnd = fmt.Sprintf("the last line, EOF immediately after it, and then a reader for %v", conform.Lingering)
+
 func endsInOrder(t *conform.ServerT) {
 	const request = "GET / HTTP/1.1\r"
 	refused := func(who string, attempt int, line string) *conform.Peer {
@@ -207,6 +210,12 @@ func endsInOrder(t *conform.ServerT) {
 		browser.ExpectLine(notSupported)
 		return browser
 	}
+	keepsSending := func(who, line string) func(attempt int) string {
+		return func(attempt int) string {
+			asked := time.Now()
+			return refused(who, attempt, line).EndsInOrder(asked)
+		}
+	}
 	for _, try := range []func(attempt int) string{
 		func(attempt int) string {
 			return t.Lingers(func(nth int) (*conform.Peer, time.Time) {
@@ -214,12 +223,12 @@ func endsInOrder(t *conform.ServerT) {
 				return refused([]string{"browser", "secure", "silent"}[nth], attempt, []string{request, "\x16\x03\x01", request}[nth]), asked
 			})
 		},
-		func(attempt int) string { return refused("relayed", attempt, "\x00\x03\x00\x20").EndsAtOnce() },
-		func(attempt int) string { return refused("caller", attempt, "\x01\x64\x00\x01").EndsAtOnce() },
+		keepsSending("relayed", "\x00\x03\x00\x20"),
+		keepsSending("caller", "\x01\x64\x00\x01"),
 		func(attempt int) string { return refused("quiet", attempt, request).DiscardsInput() },
 	} {
 		if late := t.InTime(try); late != "" {
-			t.Fail(conform.Closed, fmt.Sprintf("the last line, EOF immediately after it, and then a reader for %v", conform.Lingering), "%s", late)
+			t.Fail(conform.Closed, orderlyEnd, "%s", late)
 		}
 	}
 }
