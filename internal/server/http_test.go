@@ -159,7 +159,7 @@ func TestFewAreClosing(t *testing.T) {
 	}
 }
 
-// silent returns a server that has nothing but a log, which discards all lines.
+// silent returns a server that has only a log, which discards all lines.
 func silent() *Server {
 	log := slog.New(slog.DiscardHandler)
 	return &Server{log: log, seldom: newSeldom(log)}
