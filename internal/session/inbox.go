@@ -72,9 +72,9 @@ func (b *inbox) trim(size int) (dropped int) {
 	return dropped
 }
 
-// leastShared is the size from which a line counts once for all answers (P-74). That takes a record
-// of about half this size, so a shorter line counts for each answer.
-const leastShared = 128
+// leastShared is the size from which a line counts once for all answers (P-74). That takes a record,
+// which is not worth it for a shorter line.
+const leastShared = 2 * sharingSize
 
 // inAnswer returns a line of the inbox as it is sent.
 func inAnswer(l hub.Line, stamped bool) entry {

@@ -21,10 +21,17 @@ type Memory struct {
 	inboxes int                // the part of held that is in inboxes
 	asked   bool               // full was called, and Relieve will follow
 	shared  map[*byte]*sharing // by [arrayOf]
+	grown   bool               // shared has had manyShared records
 }
 
 // sharing is an array that counts once, however many entries of outboxes hold it.
 type sharing struct{ size, entries int }
+
+// sharingSize is the memory for a sharing and its place in the map, which may be half empty.
+const sharingSize = 64
+
+// manyShared is the number of records from which an empty map is worth replacing. A map never shrinks.
+const manyShared = 1 << 10
 
 // arrayOf identifies the array of a slice by its last byte.
 func arrayOf(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
@@ -73,9 +80,10 @@ func (m *Memory) share(lines []byte, size int) {
 	}
 	s := m.shared[arrayOf(lines)]
 	if s == nil {
-		s = &sharing{size: size}
+		s = &sharing{size: size + sharingSize}
 		m.shared[arrayOf(lines)] = s
-		m.add(size)
+		m.grown = m.grown || len(m.shared) >= manyShared
+		m.add(s.size)
 	}
 	s.entries++
 }
@@ -89,6 +97,9 @@ func (m *Memory) unshare(lines []byte) {
 	if s.entries--; s.entries == 0 {
 		delete(m.shared, arrayOf(lines))
 		m.add(-s.size)
+	}
+	if m.grown && len(m.shared) == 0 {
+		m.shared, m.grown = make(map[*byte]*sharing), false
 	}
 }
 

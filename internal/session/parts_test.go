@@ -3,6 +3,7 @@ package session
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -258,7 +259,7 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 func TestLeaverCountsItsArrays(t *testing.T) {
 	var o, other outbox
 	var spools [2]hub.Spool
-	const line, each = "msg bob a\n", 5
+	const line, each, array = "msg bob a\n", 5, hub.SpoolSize + sharingSize
 	l := &Limits{Memory: NewMemory(1<<20, func() {})}
 	o.push(entry{bytes: make([]byte, backlog)}, l)
 	other.push(entry{bytes: make([]byte, backlog)}, l)
@@ -269,13 +270,13 @@ func TestLeaverCountsItsArrays(t *testing.T) {
 	}
 	o.hearNoMore(true, l.Memory)
 	other.hearNoMore(true, l.Memory)
-	if got := l.Memory.Held() + o.held + other.held - 2*o.queue.size(); got != 2*hub.SpoolSize {
+	if got := l.Memory.Held() + o.held + other.held - 2*o.queue.size(); got != 2*array {
 		t.Errorf("%d bytes count for two arrays", got)
 	}
 	other.drop(l)
 	for arrays, sent := range []int{0, backlog + (2*each-1)*len(line), len(line)} {
 		o.took(sent, l)
-		if got, want := l.Memory.Held()+o.held-o.queue.size(), (2-arrays)*hub.SpoolSize; got != want {
+		if got, want := l.Memory.Held()+o.held-o.queue.size(), (2-arrays)*array; got != want {
 			t.Errorf("%d bytes count, want %d", got, want)
 		}
 	}
@@ -364,4 +365,34 @@ func TestRoomForAnswers(t *testing.T) {
 			t.Errorf("%+v: %d bytes", test, got)
 		}
 	}
+}
+
+// With short lines, the records are a third of what an answer to inbox holds.
+//
+// Rules: P-74
+func TestRecordsOfSharedArraysCount(t *testing.T) {
+	lines := make([][]byte, 100_000)
+	for i := range lines {
+		lines[i] = make([]byte, leastShared)
+	}
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	m, before := NewMemory(1<<30, nil), heap()
+	for _, line := range lines {
+		m.share(line, 0)
+	}
+	if used := heap() - before; used > m.Held() {
+		t.Errorf("the records take %d bytes, and %d count", used, m.Held())
+	}
+	for _, line := range lines {
+		m.unshare(line)
+	}
+	if used := heap() - before; used > 1<<20 || m.Held() != 0 {
+		t.Errorf("no record is left, but %d bytes stay, and %d count", used, m.Held())
+	}
+	runtime.KeepAlive(lines)
 }
