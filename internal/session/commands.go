@@ -310,7 +310,7 @@ func (s *Session) answerWith(lines []byte) {
 		return
 	}
 	s.flush()
-	s.out.push(entry{bytes: lines, kind: shared}, s.limits)
+	s.out.push(entry{bytes: lines, shared: true}, s.limits)
 }
 
 func (s *Session) help(time.Time, proto.Command) Answer {

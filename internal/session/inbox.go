@@ -84,5 +84,5 @@ func inAnswer(l hub.Line, stamped bool) entry {
 	case len(l.Bytes) < leastShared:
 		return owned(l.Bytes)
 	}
-	return entry{bytes: l.Bytes, kind: shared}
+	return entry{bytes: l.Bytes, shared: true}
 }

@@ -29,7 +29,7 @@ type entry struct {
 	own    int32    // bytes of memory released with it
 	kind   entryKind
 	public bool // its array may be much larger, and has messages for all outboxes
-	stale  bool // newer messages no longer displace it; see [outbox.hearNoMore]
+	shared bool // its array counts through [Memory.share], once for all outboxes
 }
 
 // entryKind tells where the lines of an entry come from.
@@ -40,7 +40,6 @@ const (
 	foreign                  // a message
 	behind                   // a message behind a place, which even a fast peer cannot read yet
 	lent                     // an answer whose memory returns to the limits
-	shared                   // an answer that other outboxes may hold too
 )
 
 // promise is an answer that is not known yet but has its place in the stream.
@@ -85,7 +84,7 @@ func (o *outbox) push(e entry, l *Limits) {
 		o.places++
 		o.waiting += e.place.size()
 	}
-	if e.kind == shared {
+	if e.shared {
 		l.Memory.share(e.bytes, cap(e.bytes))
 	}
 }
@@ -105,16 +104,14 @@ func (o *outbox) deliver(lines []byte, own int, m *Memory) {
 	}
 	if o.queue.len() == 0 || !o.queue.newest().lengthen(lines, kind) {
 		o.heard = o.heard || public
-		if o.add(entry{bytes: lines, own: int32(own), kind: kind, public: public}); o.queue.newest().isShared() {
+		shared := public && kind == behind
+		if o.add(entry{bytes: lines, own: int32(own), kind: kind, public: public, shared: shared}); shared {
 			m.share(lines, hub.Holds(lines))
 		}
 		return
 	}
 	o.waiting += len(lines)
 }
-
-// isShared reports whether the entry's array counts through [Memory.share].
-func (e *entry) isShared() bool { return e.kind == shared || e.public && (e.kind == behind || e.stale) }
 
 func (o *outbox) add(e entry) {
 	before := o.queue.size()
@@ -134,9 +131,12 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 	return true
 }
 
+// mostCopied is the size up to which hearNoMore copies an entry. A crowd may hold the same one.
+const mostCopied = 1 << 10
+
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
-// one holds, so its messages count from now on (see [Memory]). They may hold a larger array that
-// nobody else uses, so they are copied. If they are too many for that, the whole array counts,
+// one holds, so its messages count from now on (see [Memory]). A short one may hold a large array
+// that nobody else uses, so it is copied. For long ones, or too many, the whole array counts,
 // once for all outboxes. The array of a message behind a place does so already.
 func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	if !o.heard {
@@ -146,14 +146,14 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 	copies := !m.overrun() && (!leaves || o.waiting <= backlog) // thousands can come here in one round
 	for i := range o.queue.all() {
 		switch e := &o.queue.all()[i]; {
-		case e.public && copies:
-			if e.isShared() {
+		case e.public && copies && len(e.bytes) <= mostCopied:
+			if e.shared {
 				m.unshare(e.bytes)
 			}
-			e.bytes, e.own, e.public = bytes.Clone(e.bytes), int32(len(e.bytes)), false
+			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind}
 			o.held += len(e.bytes)
-		case e.public && !e.isShared():
-			e.stale = true
+		case e.public && !e.shared:
+			e.shared = true
 			m.share(e.bytes, hub.Holds(e.bytes))
 		}
 	}
@@ -162,7 +162,7 @@ func (o *outbox) hearNoMore(leaves bool, m *Memory) {
 // part returns this outbox's share of the memory that it shares with others.
 func (o *outbox) part(m *Memory) (size int) {
 	for _, e := range o.queue.all() {
-		if e.isShared() {
+		if e.shared {
 			s := m.shared[arrayOf(e.bytes)]
 			size += s.size / s.entries
 		}
@@ -236,7 +236,7 @@ func (o *outbox) took(n int, l *Limits) {
 			o.foreign -= len(e.bytes)
 		case behind:
 			o.behind -= len(e.bytes)
-		case answer, lent, shared:
+		case answer, lent:
 		}
 		o.held -= int(e.own)
 		e.release(l)
@@ -251,7 +251,7 @@ func (o *outbox) took(n int, l *Limits) {
 func (e *entry) release(l *Limits) {
 	if e.kind == lent {
 		l.giveBack(e.bytes)
-	} else if e.isShared() {
+	} else if e.shared {
 		l.Memory.unshare(e.bytes)
 	}
 }
@@ -285,7 +285,7 @@ func (o *outbox) ready() bool {
 // drop discards the queue and everything that is added later.
 func (o *outbox) drop(l *Limits) {
 	for i := range o.queue.all() {
-		if e := &o.queue.all()[i]; e.isShared() {
+		if e := &o.queue.all()[i]; e.shared {
 			e.release(l)
 		}
 	}

@@ -396,3 +396,22 @@ func TestRecordsOfSharedArraysCount(t *testing.T) {
 	}
 	runtime.KeepAlive(lines)
 }
+
+// A crowd is behind by the same messages, and then leaves or sends sync. Copies would count for each.
+//
+// Rules: P-74
+func TestCrowdGetsNoLongCopies(t *testing.T) {
+	for _, leaves := range []bool{true, false} {
+		m, message := NewMemory(1<<30, nil), new(hub.Spool).Store(make([]byte, 2*mostCopied))
+		for range 1000 {
+			var o outbox
+			o.deliver(message, 0, m)
+			if o.hearNoMore(leaves, m); o.held > o.queue.size() {
+				t.Fatalf("an outbox holds %d bytes alone", o.held)
+			}
+		}
+		if m.Held() != hub.SpoolSize+sharingSize {
+			t.Errorf("%d bytes count for one array", m.Held())
+		}
+	}
+}
