@@ -59,6 +59,7 @@ const (
 	notAllowed = "not_allowed" // the lists exclude its address
 	perAddress = "per_address"
 	total      = "total"
+	ofHTTP     = "http" // the places of an HTTP server, which no flag sets
 )
 
 // gate counts connections and limits them (P-72, P-75, P-76).
@@ -131,9 +132,10 @@ func (g *gate) enter(ip netip.Addr, guest bool) place {
 	switch {
 	case !g.rules.allows(ip):
 		p.limit = notAllowed
-	case limited && g.rules.MaxConnsPerIP > 0 && g.byIP[source] >= g.rules.MaxConnsPerIP,
-		limited && g.share > 0 && g.byIP[source] >= g.share:
+	case limited && g.rules.MaxConnsPerIP > 0 && g.byIP[source] >= g.rules.MaxConnsPerIP:
 		p.limit = perAddress
+	case limited && g.share > 0 && g.byIP[source] >= g.share:
+		p.limit = ofHTTP
 	case g.max > 0 && g.open >= g.max:
 		p.limit = total
 	case g.maxOpen > 0 && g.open >= g.maxOpen, guest && g.maxGuests > 0 && g.guests >= g.maxGuests:

@@ -91,6 +91,9 @@ func (v *visits) Accept() (net.Conn, error) {
 		if why.line = httpFull; why.limit == notAllowed {
 			why.line = httpNotAllowed
 		}
+		if why.limit == total || v.svc.private {
+			why.limit = ofHTTP
+		}
 		v.svc.turnAway(nc, at, why)
 	}
 }
@@ -110,7 +113,7 @@ func (v *visits) visitor(nc net.Conn, at place) *visitor {
 // full page, any address will do: each browser leaves six open, and a class comes all at once.
 func (v *visits) enter(ip netip.Addr) place {
 	at := v.gate.enter(ip, true)
-	if at.limit != perAddress && at.limit != total {
+	if at.limit != perAddress && at.limit != ofHTTP && at.limit != total {
 		return at
 	}
 	fits := func(old *visitor) bool {
