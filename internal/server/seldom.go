@@ -94,7 +94,7 @@ func (s *seldom) write(kind lineKind, now *second) bool {
 	if now.events > 1 {
 		attrs = append(attrs, "lines_skipped", now.events-1)
 	}
-	s.log.Log(context.Background(), kind.level, kind.message, attrs...)
+	s.log.Log(context.Background(), kind.level, kind.message, attrs...) //nolint:sloglint // the callers pass constants
 	now.events, now.attrs = 0, nil
 	return true
 }

@@ -34,10 +34,10 @@ func TestLogEndsWithTheTotal(t *testing.T) {
 			s.Warn("full", "total", total+1)
 		}
 		expect("total=1")
-		time.Sleep(1500 * time.Millisecond)
+		synctest.Sleep(1500 * time.Millisecond)
 		s.Warn("full", "total", 6)
 		expect("total=5 lines_skipped=3")
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		expect("total=6")
 
 		s.Warn("full", "total", 7)
@@ -45,7 +45,7 @@ func TestLogEndsWithTheTotal(t *testing.T) {
 		expect("total=7")
 		s.Flush()
 		expect("total=8")
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		expect()
 	})
 }
