@@ -2,6 +2,7 @@ package progress
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -39,19 +40,23 @@ func (p *Project) Assess(ctx context.Context, part conform.Target, step int) (*S
 }
 
 // Check shows how far each of the parts is, and reports whether all pass. It describes one
-// failure: that of the [Project.Current] part, or else the first.
+// failure: that of the [Project.Current] part, or else the first. If ctx ends, it shows what is known.
 func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (passed bool, err error) {
 	shown, err := p.overview(ctx, parts, step)
+	if stop, ok := errors.AsType[interruptedError](err); ok {
+		p.interrupted(stop.known, shown)
+	}
 	return err == nil && shown.Passes(), err
 }
 
-// overview is [Project.Check], and returns the standing that it has described.
+// overview is [Project.Check], and returns the standing that it has described. After an error,
+// that is the one it would have described of the parts before, or nil.
 func (p *Project) overview(ctx context.Context, parts []conform.Target, step int) (shown *Standing, err error) {
 	current := p.Current()
 	for _, part := range parts {
 		s, err := p.Assess(ctx, part, step)
 		if err != nil {
-			return nil, err
+			return shown, err
 		}
 		p.bar(s)
 		if shown == nil || shown.Passes() || part == current && !s.Passes() {

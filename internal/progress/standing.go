@@ -30,10 +30,19 @@ type Standing struct {
 	Build   *BuildError          // the program cannot be built
 	Absent  *conform.AbsentError // the server does not listen
 
-	skipped []conform.Result // of required checks that could not run, by step
-	unmet   *conform.Report  // of the first of them that has met a mistake; see [conform.T.Unmet]
-	warning string           // the first one; see [conform.T.Warn]
+	skipped []conform.Result        // of required checks that could not run, by step
+	unmet   *conform.Report         // of the first of them that has met a mistake; see [conform.T.Unmet]
+	warning string                  // the first one; see [conform.T.Warn]
+	passed  map[*conform.Check]bool // in any run
 }
+
+// interruptedError is the error of a context, and what was known before it ended.
+type interruptedError struct {
+	error
+	known *Standing
+}
+
+func (e interruptedError) Unwrap() error { return e.error }
 
 // Passes reports whether nothing is wrong up to s.Step.
 func (s *Standing) Passes() bool { return s.Failure == nil && s.Build == nil && s.Absent == nil }
@@ -52,7 +61,7 @@ func (p *Program) Assess(ctx context.Context, step int) (*Standing, error) {
 
 // assess builds the program and calls check. The program's own mistakes are not errors.
 func (p *Program) assess(ctx context.Context, check func(*Standing) error) (*Standing, error) {
-	s := &Standing{Program: p, Step: 1}
+	s := &Standing{Program: p, Step: 1, passed: make(map[*conform.Check]bool)}
 	p.say("building")
 	err := p.Build(ctx)
 	if err == nil {
@@ -60,7 +69,7 @@ func (p *Program) assess(ctx context.Context, check func(*Standing) error) (*Sta
 	}
 	switch {
 	case ctx.Err() != nil:
-		return nil, ctx.Err()
+		return nil, interruptedError{ctx.Err(), s}
 	case errors.As(err, &s.Build), errors.As(err, &s.Absent):
 		s.Step, s.Furthest, s.Failure = 1, 0, nil
 	case err != nil:
@@ -133,7 +142,7 @@ func (s *Standing) verify(ctx context.Context, opts conform.Options, wanted func
 		return nil
 	}
 	failure, err := s.firstFailure(ctx, checks, opts)
-	if failure != nil {
+	if failure != nil && ctx.Err() == nil { // the same signal may have ended the program
 		s.Failure, s.Step = failure, opts.Step
 		for _, result := range failure.Results {
 			s.Step = result.Check.Step
@@ -204,8 +213,11 @@ func (p *Program) basicsFirst(checks []*conform.Check) []*conform.Check {
 	})
 }
 
-// note records a warning, and whether the latest run of a check was skipped.
+// note records a pass, a warning, and whether the latest run of a check was skipped.
 func (s *Standing) note(result *conform.Result) {
+	if result.Status == conform.Passed {
+		s.passed[result.Check] = true
+	}
 	s.warning = cmp.Or(s.warning, conform.Warning(result.Remarks))
 	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check == result.Check })
 	if s.unmet != nil && s.unmet.Results[0].Check == result.Check {
