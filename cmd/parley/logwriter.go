@@ -20,13 +20,14 @@ const (
 type logWriter struct {
 	to      io.Writer
 	direct  *slog.Logger // writes to it without the queue, in the format of the other lines
-	lines   chan []byte  // filled by any goroutine; closed by close
+	lines   chan []byte  // filled by any goroutine, even after close
+	closed  chan struct{}
 	dropped atomic.Uint64
 	done    chan struct{} // closed when all is written
 }
 
 func newLogWriter(to io.Writer, direct *slog.Logger) *logWriter {
-	w := &logWriter{to: to, direct: direct, lines: make(chan []byte, logBacklog), done: make(chan struct{})}
+	w := &logWriter{to: to, direct: direct, lines: make(chan []byte, logBacklog), closed: make(chan struct{}), done: make(chan struct{})}
 	go w.run()
 	return w
 }
@@ -43,11 +44,18 @@ func (w *logWriter) Write(line []byte) (int, error) {
 
 func (w *logWriter) run() {
 	defer close(w.done)
-	for line := range w.lines {
-		w.reportDropped()
-		_, _ = w.to.Write(line) // there is no other place to report it
+	for {
+		select {
+		case line := <-w.lines:
+			w.reportDropped()
+			_, _ = w.to.Write(line) // there is no other place to report it
+		case <-w.closed:
+			if len(w.lines) == 0 {
+				w.reportDropped()
+				return
+			}
+		}
 	}
-	w.reportDropped()
 }
 
 func (w *logWriter) reportDropped() {
@@ -56,9 +64,9 @@ func (w *logWriter) reportDropped() {
 	}
 }
 
-// close writes the queued lines if somebody reads them. Nobody may log afterwards.
+// close writes the queued lines if somebody reads them. Later lines may be lost.
 func (w *logWriter) close() {
-	close(w.lines)
+	close(w.closed)
 	select {
 	case <-w.done:
 	case <-time.After(logPatience):

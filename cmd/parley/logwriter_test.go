@@ -43,6 +43,22 @@ func TestLogWriterNeverWaits(t *testing.T) {
 	})
 }
 
+// Go's HTTP server reports failed handshakes even after a stop.
+//
+// Rules: P-73
+func TestLineAfterTheEndOfTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		log := newLogWriter(&out, nil)
+		fmt.Fprintln(log, "in time")
+		log.close()
+		fmt.Fprintln(log, "late")
+		if got := out.String(); got != "in time\n" {
+			t.Errorf("the log is %q", got)
+		}
+	})
+}
+
 // Anybody can put a text into the log, for example as an Origin.
 func TestLogEscapes(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
