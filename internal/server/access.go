@@ -92,7 +92,7 @@ func (v *visit) counted(allowed bool, flag string) bool {
 		return true
 	}
 	s := v.svc.server
-	s.seldom.WarnOfLimit("command refused: its address exceeds a limit", flag, "remote", v.remote.String(), "refused_so_far", s.overBudget.Add(1))
+	s.seldom.WarnOfLimit("command refused: its address exceeds a limit", flag, "remote", v.remote, "refused_so_far", s.overBudget.Add(1))
 	return false
 }
 

@@ -186,7 +186,7 @@ func (s *Session) msg(now time.Time, c proto.Command) Answer {
 	if s.spoken += size; s.spoken%hub.SpoolSize < size {
 		// Each short message that waits for the peer could hold an array full of the peer's own
 		// messages. Those count nowhere (P-74).
-		s.out.hearNoMore(false, s.limits.Memory)
+		s.out.hearNoMore(s.limits.Memory)
 	}
 	l.messages++
 	if len(l.gathered) > maxGathered || l.messages == hub.MaxLines {
@@ -335,7 +335,7 @@ func (s *Session) mode(_ time.Time, c proto.Command) Answer {
 // switched changes the mode at exactly this point of the stream (P-42).
 func (s *Session) switched(to proto.Verb) {
 	if s.inSync = to == proto.Sync; s.inSync {
-		s.out.hearNoMore(false, s.limits.Memory)
+		s.out.hearNoMore(s.limits.Memory)
 	}
 	s.Reply(proto.ModeOK)
 }

@@ -429,7 +429,7 @@ func (l *Life) leave() {
 // countMessages lets the messages of a peer that leaves count against the memory limit (P-74).
 func (l *Life) countMessages() {
 	if !l.stopping { // after a stop, nobody gets newer messages
-		l.out.hearNoMore(true, l.limits.Memory)
+		l.out.hearNoMore(l.limits.Memory)
 	}
 }
 

@@ -131,23 +131,23 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 	return true
 }
 
-// mostCopied is the size up to which hearNoMore copies an entry. A crowd may hold the same one.
+// mostCopied is how many bytes one call of hearNoMore copies. A crowd may hold the same messages.
 const mostCopied = 1 << 10
 
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). A short one may hold a large array
-// that nobody else uses, so it is copied. For long ones, or too many, the whole array counts,
+// that nobody else uses, so it is copied. For all others the whole array counts,
 // once for all outboxes. The array of a message behind a place does so already.
-func (o *outbox) hearNoMore(leaves bool, m *Memory) {
+func (o *outbox) hearNoMore(m *Memory) {
 	if !o.heard {
 		return // a client can repeat sync thousands of times in one read
 	}
 	o.heard = false
-	copies := !m.overrun() && (!leaves || o.waiting <= backlog) // thousands can come here in one round
+	room := mostCopied
 	for i := range o.queue.all() {
 		switch e := &o.queue.all()[i]; {
-		case e.public && copies && len(e.bytes) <= mostCopied:
-			if e.shared {
+		case e.public && len(e.bytes) <= room:
+			if room -= len(e.bytes); e.shared {
 				m.unshare(e.bytes)
 			}
 			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind}

@@ -245,31 +245,32 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 		o.push(before, nil)
 		held := o.held
 		o.deliver(message, 0, nil)
-		o.hearNoMore(false, nil)
+		o.hearNoMore(nil)
 		if e := o.queue.newest(); &e.bytes[0] == &message[0] || int(e.own) != len(message) || o.held < held+len(message) {
 			t.Errorf("behind %s, the message holds %d bytes, of which %d count", name, cap(e.bytes), e.own)
 		}
 	}
 }
 
-// Peers that leave with much output get no copies. Each array that they hold counts once for all of
+// Peers that leave with long messages get no copies. Each array that they hold counts once for all of
 // them, until its last message is sent.
 //
 // Rules: P-74
 func TestLeaverCountsItsArrays(t *testing.T) {
 	var o, other outbox
 	var spools [2]hub.Spool
-	const line, each, array = "msg bob a\n", 5, hub.SpoolSize + sharingSize
+	const each, array = 5, hub.SpoolSize + sharingSize
+	line := make([]byte, mostCopied+1)
 	l := &Limits{Memory: NewMemory(1<<20, func() {})}
 	o.push(entry{bytes: make([]byte, backlog)}, l)
 	other.push(entry{bytes: make([]byte, backlog)}, l)
 	for i := range 2 * each {
-		message := spools[i%2].Store([]byte(line))
+		message := spools[i%2].Store(line)
 		o.deliver(message, 0, l.Memory)
 		other.deliver(message, 0, l.Memory)
 	}
-	o.hearNoMore(true, l.Memory)
-	other.hearNoMore(true, l.Memory)
+	o.hearNoMore(l.Memory)
+	other.hearNoMore(l.Memory)
 	if got := l.Memory.Held() + o.held + other.held - 2*o.queue.size(); got != 2*array {
 		t.Errorf("%d bytes count for two arrays", got)
 	}
@@ -289,7 +290,7 @@ func TestRepeatedSyncIsLinear(t *testing.T) {
 	o.deliver(line, 0, nil)
 	repeat := func() {
 		o.deliver(line, 1, nil) // a private message to itself
-		o.hearNoMore(false, nil)
+		o.hearNoMore(nil)
 	}
 	short := Fastest(repeat)
 	for range 100_000 {
@@ -310,20 +311,6 @@ func Fastest(do func()) time.Duration {
 		best = min(best, time.Since(began))
 	}
 	return max(best, time.Microsecond)
-}
-
-// Thousands can send sync before the limit has its turn. Far above it, they get no copies.
-//
-// Rules: P-74
-func TestNoCopiesFarAboveTheLimit(t *testing.T) {
-	var o outbox
-	m, message := NewMemory(100, func() {}), new(hub.Spool).Store([]byte("msg bob a\n"))
-	m.add(300)
-	o.deliver(message, 0, nil)
-	o.hearNoMore(false, m)
-	if e := o.queue.newest(); &e.bytes[0] != &message[0] || o.part(m) < cap(message) {
-		t.Errorf("the message is copied, or only %d bytes of its array count", o.part(m))
-	}
 }
 
 func TestChainAgreesWithASlice(t *testing.T) {
@@ -398,15 +385,21 @@ func TestRecordsOfSharedArraysCount(t *testing.T) {
 }
 
 // A crowd is behind by the same messages, and then leaves or sends sync. Copies would count for each.
+// Answers between the messages make many short entries of them.
 //
 // Rules: P-74
-func TestCrowdGetsNoLongCopies(t *testing.T) {
-	for _, leaves := range []bool{true, false} {
-		m, message := NewMemory(1<<30, nil), new(hub.Spool).Store(make([]byte, 2*mostCopied))
-		for range 1000 {
-			var o outbox
-			o.deliver(message, 0, m)
-			if o.hearNoMore(leaves, m); o.held > o.queue.size() {
+func TestCrowdGetsFewCopies(t *testing.T) {
+	for _, size := range []int{mostCopied / 4, 2 * mostCopied} {
+		m, spool, crowd := NewMemory(1<<30, nil), new(hub.Spool), make([]outbox, 100)
+		for range 20 {
+			message := spool.Store(make([]byte, size))
+			for i := range crowd {
+				crowd[i].deliver(message, 0, m)
+				crowd[i].push(entry{bytes: []byte("modeok\n")}, nil)
+			}
+		}
+		for _, o := range crowd {
+			if o.hearNoMore(m); o.held-o.queue.size() > mostCopied {
 				t.Fatalf("an outbox holds %d bytes alone", o.held)
 			}
 		}
