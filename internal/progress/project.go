@@ -40,11 +40,11 @@ func (p *Project) Assess(ctx context.Context, part conform.Target, step int) (*S
 }
 
 // Check shows how far each of the parts is, and reports whether all pass. It describes one
-// failure: that of the [Project.Current] part, or else the first. If ctx ends, it shows what is known.
+// failure: that of the [Project.Current] part, or else the first. Without a verdict, it shows what is known.
 func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (passed bool, err error) {
 	shown, err := p.overview(ctx, parts, step)
-	if stop, ok := errors.AsType[interruptedError](err); ok {
-		p.interrupted(stop.known, shown)
+	if stop, ok := errors.AsType[unfinishedError](err); ok && (ctx.Err() != nil || len(stop.known.passed) > 0) {
+		p.unfinished(stop.known, shown)
 	}
 	return err == nil && shown.Passes(), err
 }

@@ -36,13 +36,13 @@ type Standing struct {
 	passed  map[*conform.Check]bool // in any run
 }
 
-// interruptedError is the error of a context, and what was known before it ended.
-type interruptedError struct {
+// unfinishedError is the reason why there is no verdict, and what was known until then.
+type unfinishedError struct {
 	error
 	known *Standing
 }
 
-func (e interruptedError) Unwrap() error { return e.error }
+func (e unfinishedError) Unwrap() error { return e.error }
 
 // Passes reports whether nothing is wrong up to s.Step.
 func (s *Standing) Passes() bool { return s.Failure == nil && s.Build == nil && s.Absent == nil }
@@ -69,11 +69,11 @@ func (p *Program) assess(ctx context.Context, check func(*Standing) error) (*Sta
 	}
 	switch {
 	case ctx.Err() != nil:
-		return nil, interruptedError{ctx.Err(), s}
+		return nil, unfinishedError{ctx.Err(), s}
 	case errors.As(err, &s.Build), errors.As(err, &s.Absent):
 		s.Step, s.Furthest, s.Failure = 1, 0, nil
 	case err != nil:
-		return nil, err
+		return nil, unfinishedError{err, s}
 	case s.isUncertain() && s.unmet != nil: // no later check has found that mistake
 		s.Failure, s.Step = s.unmet, s.unmet.Results[0].Check.Step
 	}
@@ -142,7 +142,7 @@ func (s *Standing) verify(ctx context.Context, opts conform.Options, wanted func
 		return nil
 	}
 	failure, err := s.firstFailure(ctx, checks, opts)
-	if failure != nil && ctx.Err() == nil { // the same signal may have ended the program
+	if failure != nil {
 		s.Failure, s.Step = failure, opts.Step
 		for _, result := range failure.Results {
 			s.Step = result.Check.Step
@@ -169,7 +169,9 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	known := make(map[*conform.Check]*conform.Result)
 	var first []conform.Result
 	opts.Progress = func(result conform.Result) {
-		known[result.Check] = &result
+		if known[result.Check] = &result; result.Status == conform.Passed {
+			s.passed[result.Check] = true
+		}
 		s.Program.say("step %s, %d of %d checks", course.StepName(opts.Step), len(known), len(checks))
 		for ; first == nil && len(open) > 0 && known[open[0]] != nil; open = open[1:] {
 			s.note(known[open[0]])
@@ -213,11 +215,8 @@ func (p *Program) basicsFirst(checks []*conform.Check) []*conform.Check {
 	})
 }
 
-// note records a pass, a warning, and whether the latest run of a check was skipped.
+// note records a warning, and whether the latest run of a check was skipped.
 func (s *Standing) note(result *conform.Result) {
-	if result.Status == conform.Passed {
-		s.passed[result.Check] = true
-	}
 	s.warning = cmp.Or(s.warning, conform.Warning(result.Remarks))
 	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check == result.Check })
 	if s.unmet != nil && s.unmet.Results[0].Check == result.Check {

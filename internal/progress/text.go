@@ -73,9 +73,9 @@ func (v *Screen) bar(s *Standing) {
 	}
 }
 
-// interrupted takes the place of the bar of s. It describes a failure of s, or else one of an earlier part.
-func (v *Screen) interrupted(s, earlier *Standing) {
-	v.printf("%-10s  Interrupted, so there is no verdict. Checks passed so far: %d.\n", s.Program.Part, len(s.passed))
+// unfinished takes the place of the bar of s. It describes a failure of s, or else one of an earlier part.
+func (v *Screen) unfinished(s, earlier *Standing) {
+	v.printf("%-10s  Stopped without a verdict. Checks passed so far: %d.\n", s.Program.Part, len(s.passed))
 	if !s.Passes() {
 		v.details(s)
 	} else if earlier != nil && !earlier.Passes() {
