@@ -43,10 +43,18 @@ func (p *Project) Assess(ctx context.Context, part conform.Target, step int) (*S
 // failure: that of the [Project.Current] part, or else the first. Without a verdict, it shows what is known.
 func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (passed bool, err error) {
 	shown, err := p.overview(ctx, parts, step)
-	if stop, ok := errors.AsType[unfinishedError](err); ok && (ctx.Err() != nil || len(stop.known.passed) > 0) {
-		p.unfinished(stop.known, shown)
+	if err == nil {
+		return shown.Passes(), nil
 	}
-	return err == nil && shown.Passes(), err
+	if stop, ok := errors.AsType[unfinishedError](err); ok && (ctx.Err() != nil || len(stop.known.passed) > 0) {
+		if p.unfinished(stop.known); !stop.known.Passes() {
+			shown = stop.known
+		}
+	}
+	if shown != nil && !shown.Passes() {
+		p.details(shown)
+	}
+	return false, err
 }
 
 // overview is [Project.Check], and returns the standing that it has described. After an error,

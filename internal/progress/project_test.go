@@ -3,6 +3,7 @@ package progress_test
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -60,5 +61,15 @@ func TestUnfinishedCheckShowsWhatIsKnown(t *testing.T) {
 				t.Errorf("the screen has %q", screen)
 			}
 		})
+	}
+}
+
+func TestErrorHidesNoFailureOfAnEarlierPart(t *testing.T) {
+	t.Parallel()
+	s, screen := newStudent(t, "python"), new(strings.Builder)
+	s.Out = screen
+	write(t, filepath.Join(s.Folder, "project.toml"), "language = \"python\"\n[sum-client]\nrun = \"python3 -c pass\"\n")
+	if _, err := s.Check(t.Context(), []conform.Target{conform.SumClient, conform.Server}, 0); err == nil || !strings.Contains(screen.String(), "FAILED") {
+		t.Errorf("%v, and the screen has %q", err, screen)
 	}
 }

@@ -73,14 +73,9 @@ func (v *Screen) bar(s *Standing) {
 	}
 }
 
-// unfinished takes the place of the bar of s. It describes a failure of s, or else one of an earlier part.
-func (v *Screen) unfinished(s, earlier *Standing) {
+// unfinished takes the place of the bar if there is no verdict.
+func (v *Screen) unfinished(s *Standing) {
 	v.printf("%-10s  Stopped without a verdict. Checks passed so far: %d.\n", s.Program.Part, len(s.passed))
-	if !s.Passes() {
-		v.details(s)
-	} else if earlier != nil && !earlier.Passes() {
-		v.details(earlier)
-	}
 }
 
 // proven returns the last step up to s.Step that a check can see.
