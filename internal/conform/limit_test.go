@@ -64,15 +64,19 @@ func TestLimitWhileWaiting(t *testing.T) {
 }
 
 // A failure among other checks is not certain until the check has been repeated alone.
-func TestLimitBeforeRepeating(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		report := runWith(t.Context(), t, conform.Options{Limit: time.Second},
-			check("fails", func(t *conform.ServerT) { t.Fail(conform.WrongLine, "yes", "no") }),
-			check("slow", func(t *conform.ServerT) { t.Pause(time.Hour) }))
-		if r := report.Results[0]; r.Status != conform.Failed || !strings.Contains(strings.Join(r.Remarks, ""), "other checks may have caused") {
-			t.Errorf("%s with the remarks %q", r.Status, r.Remarks)
-		}
-	})
+func TestEndBeforeRepeating(t *testing.T) {
+	for end, limit := range map[string]time.Duration{"the limit": time.Second, "Ctrl-C": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer time.AfterFunc(time.Minute, interrupt).Stop()
+			report := runWith(ctx, t, conform.Options{Limit: limit},
+				check("fails", func(t *conform.ServerT) { t.Fail(conform.WrongLine, "yes", "no") }),
+				check("slow", func(t *conform.ServerT) { t.Pause(time.Hour) }))
+			if r := report.Results[0]; r.Status != conform.Failed || !strings.Contains(strings.Join(r.Remarks, ""), "other checks may have caused") {
+				t.Errorf("after %s: %s with the remarks %q", end, r.Status, r.Remarks)
+			}
+		})
+	}
 }
 
 // If the limit ends a check while it connects, there is no verdict on the server. A

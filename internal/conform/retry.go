@@ -1,8 +1,6 @@
 package conform
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -76,7 +74,7 @@ func (r *retry) settle(c *Check) {
 	if r.isOver() && r.ctx.Err() == nil {
 		first.blameDeath()
 	}
-	if first.Status == Failed && errors.As(context.Cause(r.ctx), new(limitError)) && !slices.Contains(first.Remarks, notRepeated) {
+	if first.Status == Failed && r.ctx.Err() != nil && !slices.Contains(first.Remarks, notRepeated) {
 		first.Remarks = append(first.Remarks, notRepeated)
 	}
 	r.store(&first)
