@@ -40,7 +40,7 @@ func Numbers() []Number {
 				"The checks try only some states: another client always stays connected, and inboxes are small.",
 		},
 		{"P-12", []string{"100 ms"}, []string{"member-in-time", "silent-owns-its-name"}, "At most 21 clients connect together, and never to an empty chat. A server that looks for new clients every 150 ms may pass by chance."},
-		{"P-15", []string{"1 s"}, []string{"ends-in-order", "browser-with-a-long-path", "sum-ends-in-order"}, "The checks accept about 0.8 to 1.2 s. EOF must come within 0.5 s. After it, the checks send 72 KiB over loopback, and else a short line. P-10 names no time, so the end after a client's half-close is not timed. A relay on the way must wait as long: socat needs `-t 2`."},
+		{"P-15", []string{"1 s"}, []string{"ends-in-order", "browser-with-a-long-path", "sum-ends-in-order"}, "The checks accept about 0.8 to 1.2 s. EOF must come within 0.5 s. Only after a short HTTP request or `game over` do they test that the server reads, and that it waits for a silent client. There they send 72 KiB over loopback, and else a short line. P-10 names no time, so the end after a client's half-close is not timed. A relay on the way must wait as long: socat needs `-t 2`."},
 		{"P-17", []string{"4"}, []string{"browser-refused"}, "The check tries one multiple. The server's tests cover HTTP/2."},
 		{"P-20", []string{"1"}, []string{"given-name-new"}, "The check covers that numbers increase. The first number is visible only after a restart."},
 		{"P-21", []string{"1", "32 characters"}, []string{"name-length", "longest-name-kept", "login-without-name"}, ""},
