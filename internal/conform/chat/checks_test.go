@@ -392,7 +392,7 @@ func TestMistakesInWords(t *testing.T) {
 
 // Every check is complete and presentable.
 func TestChecksAreComplete(t *testing.T) {
-	seen := make(map[string]conform.Phase)
+	seen := make(map[string]bool)
 	together := make(map[string]bool)
 	points := 0
 	for _, c := range chat.Checks() {
@@ -402,7 +402,8 @@ func TestChecksAreComplete(t *testing.T) {
 		}
 	}
 	t.Logf("%d checks; %d points in the dialect of the course", len(together), points)
-	for _, c := range chat.Checks() {
+	asRun := slices.SortedStableFunc(slices.Values(chat.Checks()), func(a, b *conform.Check) int { return int(a.Phase) - int(b.Phase) })
+	for _, c := range asRun {
 		if c.Target != conform.Server || c.Step < 1 || c.Step > conform.ExtraStep || c.Points < 0 || c.Points > 5 || (c.TestServer == nil) == (c.TestClient == nil) {
 			t.Errorf("%s: target %s, step %d, %d points", c.ID, c.Target, c.Step, c.Points)
 		}
@@ -415,7 +416,7 @@ func TestChecksAreComplete(t *testing.T) {
 			}
 		}
 		for _, need := range c.Needs {
-			if phase, before := seen[need]; !together[need] && (!before || phase > c.Phase) {
+			if !together[need] && !seen[need] {
 				t.Errorf("%s needs %s, which is missing or comes later", c.ID, need)
 			}
 		}
@@ -423,10 +424,10 @@ func TestChecksAreComplete(t *testing.T) {
 		if strings.Contains(text, "users") && c.Step < 19 || strings.Contains(text, "joke") && c.Step < conform.ExtraStep {
 			t.Errorf("%s reveals a secret: %s", c.ID, text)
 		}
-		if _, twice := seen[c.ID]; twice {
+		if seen[c.ID] {
 			t.Errorf("%s exists twice", c.ID)
 		}
-		seen[c.ID] = c.Phase
+		seen[c.ID] = true
 	}
 }
 
