@@ -72,3 +72,40 @@ func TestEachLimitIsLogged(t *testing.T) {
 		t.Errorf("the log is %q", got)
 	}
 }
+
+// The guard of the cgroup is the last part of a server that stops.
+func TestStopLogsTheLastReset(t *testing.T) {
+	var log strings.Builder
+	opts := Defaults()
+	opts.Listen, opts.Sum, opts.Web = "127.0.0.1:0", Off, Off
+	opts.Log = slog.New(slog.NewTextHandler(&log, nil))
+	s, err := Listen(opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.stopGuard = func() {
+		s.seldom.Warn("reset", "total", 1)
+		s.seldom.Warn("reset", "total", 2)
+	}
+	if s.Close(); !strings.Contains(log.String(), "total=2") {
+		t.Errorf("the log is %q", log.String())
+	}
+}
+
+// Rules: P-76
+func TestEachRateIsLogged(t *testing.T) {
+	var log strings.Builder
+	s := &Server{seldom: newSeldom(slog.New(slog.NewTextHandler(&log, nil))), gate: newGate(0, Admission{RequestRate: 1})}
+	v, now := &visit{svc: &service{server: s}, remote: netip.MustParseAddrPort("192.0.2.1:1")}, time.Now()
+	v.svc.opts.TextRate = 1
+	for range 1000 {
+		v.Affords(now)
+		v.AffordsText(now, 1000)
+	}
+	s.seldom.Flush()
+	for _, flag := range []string{"--request-rate", "--text-rate"} {
+		if strings.Count(log.String(), "limit="+flag) < 2 { // the first refusal, and the last
+			t.Errorf("the log lacks a line about %s: %q", flag, log.String())
+		}
+	}
+}

@@ -379,10 +379,10 @@ const partTime = 3 * time.Second
 // further line, sends all output, and then ends the streams. If ctx ends first,
 // Shutdown disconnects the rest and returns the error of ctx.
 func (s *Server) Shutdown(ctx context.Context) error {
+	defer s.seldom.Flush() // last, because the guard logs too
 	if s.stopGuard != nil {
 		defer s.stopGuard() // buffers still grow during a stop
 	}
-	defer s.seldom.Flush()
 	err := s.drain(ctx)
 	s.closeRoom(ctx)
 	s.closeServices(nil) // the administrator could watch so far; now another server can start
