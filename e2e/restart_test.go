@@ -90,7 +90,7 @@ func TestSpam(t *testing.T) {
 }
 
 // TestGapInAQuietRoom gets no answer to its request for missed messages, and no later message that
-// could have the mark.
+// could have the mark. A reload brings the messages.
 //
 // Rules: X-7, X-10
 func TestGapInAQuietRoom(t *testing.T) {
@@ -114,4 +114,7 @@ func TestGapInAQuietRoom(t *testing.T) {
 	}
 	c.lines(45, 46)
 	tb.wait(`document.querySelector("#log .message:last-child .gap") !== null && !` + markAtEnd)
+	tb.do(chromedp.Reload())
+	tb.waitText("line 42")
+	tb.wait(`document.querySelector("#log .gap") === null && !` + markAtEnd)
 }
