@@ -29,6 +29,7 @@ type entry struct {
 	own    int32    // bytes of memory released with it
 	kind   entryKind
 	public bool // its array may be much larger, and has messages for all outboxes
+	copied bool // from a public one; see [outbox.hearNoMore]
 	shared bool // its array counts through [Memory.share], once for all outboxes
 }
 
@@ -131,7 +132,7 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 	return true
 }
 
-// mostCopied is how many bytes one call of hearNoMore copies. A crowd may hold the same messages.
+// mostCopied is how many bytes of copies may wait in an outbox. A crowd may hold the same messages.
 const mostCopied = 1 << 10
 
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
@@ -146,11 +147,13 @@ func (o *outbox) hearNoMore(m *Memory) {
 	room := mostCopied
 	for i := range o.queue.all() {
 		switch e := &o.queue.all()[i]; {
+		case e.copied:
+			room -= len(e.bytes)
 		case e.public && len(e.bytes) <= room:
 			if room -= len(e.bytes); e.shared {
 				m.unshare(e.bytes)
 			}
-			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind}
+			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind, copied: true}
 			o.held += len(e.bytes)
 		case e.public && !e.shared:
 			e.shared = true

@@ -408,3 +408,18 @@ func TestCrowdGetsFewCopies(t *testing.T) {
 		}
 	}
 }
+
+// A reader that is behind sends sync and async after each message.
+//
+// Rules: P-74
+func TestCopiesDoNotAddUp(t *testing.T) {
+	m, spool := NewMemory(1<<30, nil), new(hub.Spool)
+	var o outbox
+	for range 20 {
+		o.deliver(spool.Store(make([]byte, mostCopied/4)), 0, m)
+		o.hearNoMore(m)
+	}
+	if copied := o.held - o.queue.size(); copied != mostCopied {
+		t.Errorf("the outbox holds %d bytes alone", copied)
+	}
+}
