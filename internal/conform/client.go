@@ -82,8 +82,9 @@ func (t *ClientT) start(listen func(context.Context) (net.Listener, error)) {
 	if t.rig != nil {
 		t.rig.Close()
 	}
+	t.waitsFor("the port to become free, which can take a minute")
 	listener, err := listen(t.ctx)
-	if err != nil {
+	if t.waits.Store(nil); err != nil {
 		t.Fail(BrokeOff, "an address to listen on", "%v", err)
 	}
 	started, err := rig.Start(t.ctx, t.opts.Programs, listener, func(text string) { t.log.Add("program", record.Shown, text) })

@@ -79,6 +79,48 @@ func TestEndBeforeRepeating(t *testing.T) {
 	}
 }
 
+// hangUp dials a server that closes each connection at once.
+func hangUp(context.Context, string) (net.Conn, error) {
+	here, there := net.Pipe()
+	return here, there.Close()
+}
+
+// A failure is not certain either if a check runs alone on a server that earlier checks have used.
+func TestEndWhileRepeatingAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pause, announced := time.Duration(0), conform.Result{}
+		alone := check("fails", func(t *conform.ServerT) {
+			t.Pause(pause)
+			pause = time.Hour
+			t.Fail(conform.WrongLine, "yes", "no")
+		})
+		alone.Phase = conform.Alone
+		runWith(t.Context(), t, conform.Options{Limit: time.Minute, Dial: hangUp, Progress: func(r conform.Result) { announced = r }}, alone)
+		if !announced.CutShort || !strings.Contains(strings.Join(announced.Remarks, ""), "other checks may have caused") {
+			t.Errorf("%+v", announced)
+		}
+	})
+}
+
+// blockedPort is a client program whose port never becomes free.
+type blockedPort struct{ scripted }
+
+func (blockedPort) Listen(ctx context.Context) (net.Listener, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestWaitingForThePort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var wait string
+		opts := conform.Options{Programs: blockedPort{}, Limit: time.Minute, Waiting: func(_ *conform.Check, what string) { wait = what }}
+		_, err := conform.Run(t.Context(), conform.Client, []*conform.Check{{ID: "starts", TestClient: (*conform.ClientT).StartProgram}}, opts)
+		if err != nil || !strings.Contains(wait, "the port") {
+			t.Errorf("%v, after a wait for %q", err, wait)
+		}
+	})
+}
+
 // If the limit ends a check while it connects, there is no verdict on the server. A
 // dialer gives up at its context's deadline, a moment before the context ends.
 func TestLimitWhileConnecting(t *testing.T) {
@@ -101,10 +143,7 @@ func TestWaiting(t *testing.T) {
 		var waits []string
 		opts := conform.Options{
 			Waiting: func(c *conform.Check, what string) { waits = append(waits, c.ID+" "+what) },
-			Dial: func(context.Context, string) (net.Conn, error) {
-				here, there := net.Pipe()
-				return here, there.Close()
-			},
+			Dial:    hangUp,
 		}
 		runWith(t.Context(), t, opts, check("slow", func(t *conform.ServerT) {
 			for range t.Attempts("bob to leave", 1700*time.Millisecond) {
@@ -122,10 +161,7 @@ func TestWaiting(t *testing.T) {
 func TestLastAttemptAtDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var last time.Duration
-		opts := conform.Options{Dial: func(context.Context, string) (net.Conn, error) {
-			here, there := net.Pipe()
-			return here, there.Close()
-		}}
+		opts := conform.Options{Dial: hangUp}
 		runWith(t.Context(), t, opts, check("polls", func(t *conform.ServerT) {
 			for range t.Attempts("nothing", time.Second) {
 				last = t.Clock()

@@ -50,6 +50,7 @@ type Result struct {
 	Expected string // of a failure: what a correct program does here
 	Cause    string // of a failure: the program's mistake, if the bytes show it
 	Excused  bool   // skipped because the assignment does not require it; keeps its points
+	CutShort bool   // the run was over before the result was final; only for [Options.Progress]
 	Habit    *Habit // of a failure: what other checks overlook because of it; may be nil
 	Printed  string // of a failure: the last lines of a server that the run has started
 	Remarks  []string

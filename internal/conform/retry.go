@@ -74,11 +74,7 @@ func (r *retry) settle(c *Check) {
 	if r.isOver() && r.ctx.Err() == nil {
 		first.blameDeath()
 	}
-	if first.Status == Failed && r.ctx.Err() != nil && !slices.Contains(first.Remarks, notRepeated) {
-		first.Remarks = append(first.Remarks, notRepeated)
-	}
-	r.store(&first)
-	r.announce(&first)
+	r.conclude(&first)
 }
 
 // repeat runs a check again, alone, and returns the result that counts: the second one if it

@@ -120,8 +120,16 @@ func (r *run) oneAlone(c *Check) {
 		result = r.repeat(&result)
 	}
 	result = r.ruleOutPause(&result)
-	r.store(&result)
-	r.announce(&result)
+	r.conclude(&result)
+}
+
+// conclude stores and announces a result after its repeats.
+func (r *run) conclude(result *Result) {
+	if result.Status == Failed && r.ctx.Err() != nil && !slices.Contains(result.Remarks, notRepeated) {
+		result.Remarks = append(result.Remarks, notRepeated)
+	}
+	r.store(result)
+	r.announce(result)
 }
 
 // attempt runs a check if nothing prevents it. Its names and texts depend on stream, so a
@@ -220,6 +228,7 @@ func (r *run) announce(result *Result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.opts.Progress != nil && r.absent == nil {
+		result.CutShort = r.ctx.Err() != nil
 		r.opts.Progress(*result)
 	}
 }
