@@ -14,11 +14,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
 	"parley/internal/conform/drive"
 	"parley/internal/course"
+	"parley/internal/rules"
 )
 
 // Program is one part of a project.
@@ -29,6 +31,7 @@ type Program struct {
 	Course  *course.Course
 
 	status func(text string) // shows what is running; may be nil
+	saying sync.Mutex        // for status, because landmarks run at the same time
 }
 
 // Open returns a part of the project in a folder.
@@ -61,6 +64,8 @@ func (p *Program) Steps() (steps []int) {
 }
 
 func (p *Program) say(format string, args ...any) {
+	p.saying.Lock()
+	defer p.saying.Unlock()
 	if p.status != nil {
 		p.status(string(p.Part) + ": " + fmt.Sprintf(format, args...))
 	}
@@ -103,6 +108,9 @@ func (p *Program) run(ctx context.Context, checks []*conform.Check, opts conform
 		return nil, err
 	}
 	opts.Limit = p.Course.Limits.Time
+	if opts.Waiting == nil {
+		opts.Waiting = func(_ *conform.Check, what string) { p.say("waiting for %s", rules.Conceal(what)) }
+	}
 	report, err := conform.Run(ctx, p.Part, checks, opts)
 	if absent, ok := errors.AsType[*conform.AbsentError](err); ok {
 		absent.Why += drive.ReuseAdvice(ctx, opts.Address) // our check of the client may have blocked it

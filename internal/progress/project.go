@@ -46,15 +46,27 @@ func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (
 	if err == nil {
 		return shown.Passes(), nil
 	}
-	if stop, ok := errors.AsType[unfinishedError](err); ok && (ctx.Err() != nil || len(stop.known.passed) > 0) {
-		if p.unfinished(stop.known); !stop.known.Passes() {
+	p.showKnown(ctx, err, shown)
+	return false, err
+}
+
+// showKnown shows what was known at an error. It describes the failure of the unfinished part, or
+// else that of earlier, which may be nil. It returns the standing that it has described, or nil.
+func (p *Project) showKnown(ctx context.Context, err error, earlier *Standing) *Standing {
+	shown := earlier
+	if stop, ok := errors.AsType[unfinishedError](err); ok {
+		if !stop.known.Passes() {
 			shown = stop.known
 		}
+		if ctx.Err() != nil || len(stop.known.passed) > 0 || shown == stop.known {
+			p.unfinished(stop.known)
+		}
 	}
-	if shown != nil && !shown.Passes() {
-		p.details(shown)
+	if shown == nil || shown.Passes() {
+		return nil
 	}
-	return false, err
+	p.details(shown)
+	return shown
 }
 
 // overview is [Project.Check], and returns the standing that it has described. After an error,

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -61,6 +62,49 @@ func TestUnfinishedCheckShowsWhatIsKnown(t *testing.T) {
 				t.Errorf("the screen has %q", screen)
 			}
 		})
+	}
+}
+
+// solveOnce saves a server with a mistake. It hangs at its second start, so the time limit comes
+// before the failure is confirmed.
+func (s student) solveOnce(part conform.Target, step int, right, wrong string) {
+	const hang = "import os, sys, time\nif os.path.exists('started'): time.sleep(60)\nopen('started', 'w')"
+	s.solve(part, step, right, wrong, "import sys", hang)
+	s.Course.Limits.Time = 5 * time.Second
+}
+
+func TestUnconfirmedFailureIsNoVerdict(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solveOnce(conform.SumServer, 1, "int(numbers[1]) + int(numbers[2])", "7")
+	if _, err := s.Assess(t.Context(), conform.SumServer, 1); err == nil || !strings.Contains(err.Error(), "limits.time") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestUnconfirmedFailureHidesNoProvenOne(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 14)
+	screen := &impatient{pattern: regexp.MustCompile(`step 16, `), interrupt: sync.OnceFunc(func() { // for the earlier steps
+		s.solveOnce(conform.Server, 14, "self.forward(text)", `self.forward(text + "!")`)
+	})}
+	s.Out, s.Terminal = screen, true
+	if _, err := s.Check(t.Context(), []conform.Target{conform.Server}, 0); err == nil || !strings.Contains(screen.String(), "hint server 16") {
+		t.Errorf("%v, and the screen has %q", err, screen)
+	}
+}
+
+func TestStatusNamesAWaitForTheStart(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	write(t, filepath.Join(s.Folder, "project.toml"), "[server]\nrun = 'sleep 60 {port}'")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	screen := &impatient{pattern: regexp.MustCompile(`waiting for`), interrupt: interrupt}
+	s.Out, s.Terminal = screen, true
+	if s.Assess(ctx, conform.Server, 0); !strings.Contains(screen.String(), "server: waiting for the program to start") {
+		t.Errorf("the screen has %q", screen)
 	}
 }
 

@@ -142,7 +142,7 @@ func (s *Standing) verify(ctx context.Context, opts conform.Options, wanted func
 		return nil
 	}
 	failure, err := s.firstFailure(ctx, checks, opts)
-	if failure != nil {
+	if failure != nil && (err == nil || s.Failure == nil) { // one of an unfinished run replaces no proven one
 		s.Failure, s.Step = failure, opts.Step
 		for _, result := range failure.Results {
 			s.Step = result.Check.Step
@@ -161,13 +161,15 @@ func (p *Program) checks(step int, wanted func(*conform.Check) bool) []*conform.
 }
 
 // firstFailure runs checks until it knows which one fails first in the order of the steps. It
-// returns a report with only that result, or nil if all is well.
+// returns a report with only that result, or nil if all is well. If the run ends before that is
+// known, it returns an error, and the first failure so far.
 func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, opts conform.Options) (*conform.Report, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	open := s.Program.basicsFirst(checks)
 	known := make(map[*conform.Check]*conform.Result)
 	var first []conform.Result
+	proven := false // the run has not ended before first was known
 	opts.Progress = func(result conform.Result) {
 		if known[result.Check] = &result; result.Status == conform.Passed {
 			s.passed[result.Check] = true
@@ -176,7 +178,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 		for ; first == nil && len(open) > 0 && known[open[0]] != nil; open = open[1:] {
 			s.note(known[open[0]])
 			if next := known[open[0]]; next.Status == conform.Failed && next.Kind != conform.BrokeOff {
-				first = append(first, *next)
+				first, proven = append(first, *next), !result.CutShort
 				stop()
 			}
 		}
@@ -185,11 +187,15 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 		s.Program.say("step %s, %d of %d checks, waiting for %s", course.StepName(opts.Step), len(known), len(checks), rules.Conceal(what))
 	}
 	run, err := s.Program.run(ctx, checks, opts)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case first == nil && run.Broken != "":
-		return nil, errors.New(strings.Replace(run.Broken, "--limit", "limits.time in course.toml", 1))
+	}
+	if !proven && run.Broken != "" {
+		err = errors.New(strings.Replace(run.Broken, "--limit", "limits.time in course.toml", 1))
+	}
+	switch {
+	case first == nil && err != nil:
+		return nil, err
 	case first == nil && run.Died == "":
 		run.Results = slices.DeleteFunc(run.Results, func(r conform.Result) bool { return r.Kind != conform.Unmet })
 		if run.Overlooked = nil; s.unmet == nil && len(run.Results) > 0 {
@@ -198,7 +204,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 		return nil, nil
 	}
 	run.Results, run.Broken, run.Overlooked = first, "", nil
-	return run, nil
+	return run, err
 }
 
 // basicsFirst sorts checks by their steps. Among those that run at the same time, the most needed one

@@ -93,7 +93,13 @@ func (w *watch) begin(what string) {
 func (w *watch) checkAll(ctx context.Context) error {
 	w.begin("all parts")
 	shown, err := w.overview(ctx, w.Course.Parts, 0)
-	if err == nil {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		shown = w.showKnown(ctx, err, shown)
+	}
+	if shown != nil {
 		w.part, w.hinted = shown.Program.Part, 0
 		w.remember(shown)
 	}
@@ -120,6 +126,11 @@ func (w *watch) check(ctx context.Context) error {
 		})
 	})
 	if err != nil {
+		if shown == nil && ctx.Err() == nil {
+			if known := w.showKnown(ctx, err, nil); known != nil {
+				w.remember(known)
+			}
+		}
 		return err
 	}
 	w.remember(s)

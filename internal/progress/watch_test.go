@@ -179,6 +179,19 @@ func TestHintAfterAllParts(t *testing.T) {
 	w.sees("What does your program have to know")
 }
 
+func TestWatchShowsWhatIsKnown(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.Course.Parts = []conform.Target{conform.SumClient, conform.Server}
+	write(t, filepath.Join(s.Folder, "project.toml"), "language = 'python'\n[sum-client]\nrun = 'python3 -c pass {port}'")
+	w := s.watch(conform.Server)
+	w.sees("how to start the server", "q quit")
+	w.keys <- 'a'
+	if screen := w.sees("q quit"); !strings.Contains(screen, "FAILED") || !strings.Contains(screen, "how to start the server") {
+		t.Errorf("the screen has %q", screen)
+	}
+}
+
 // The checks of a client with a fixed port leave connections on it.
 func TestPortAfterAClient(t *testing.T) {
 	t.Parallel()
