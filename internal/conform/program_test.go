@@ -1,6 +1,7 @@
 package conform_test
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -451,6 +452,30 @@ func TestEndDuringTheProbe(t *testing.T) {
 	}))
 	if !strings.Contains(report.Died, "the server program ended") {
 		t.Errorf("%q", report.Died)
+	}
+}
+
+// The end of a run kills the program. A check that looks at it just then must not blame it.
+func TestEndOfTheRunIsNoCrash(t *testing.T) {
+	program := newFake(t, func(conn net.Conn) bool {
+		for lines := bufio.NewScanner(conn); lines.Scan(); conn.Write([]byte("cmderr command not supported\n")) {
+			if lines.Text() == "killed" {
+				return true
+			}
+		}
+		return false
+	})
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	survives := check("survives", func(t *conform.ServerT) {
+		t.Connect("alice").Send("killed")
+		interrupt()
+		t.Survives()
+	})
+	survives.Phase = conform.Alone
+	report := runWith(ctx, t, conform.Options{Address: program.address, Server: program}, survives)
+	if r := report.Results[0]; r.Status != conform.Skipped {
+		t.Errorf("%s: %s", r.Status, r.Message)
 	}
 }
 

@@ -316,6 +316,8 @@ func (r *run) execute(c *Check, stream string) (result Result) {
 		result.byHand, result.wasBusy = client.ByHand(), wasBusy()
 		if result.Kind == BrokeOff {
 			r.breakOff(c.ID + ": " + result.Message)
+		} else if result.Status == Failed && r.ctx.Err() != nil { // the end of the run has killed the program
+			result = Result{Check: c, Status: Skipped, Message: whyOver(r.ctx)}
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
