@@ -118,6 +118,14 @@ func (p *Program) run(ctx context.Context, checks []*conform.Check, opts conform
 	return report, err
 }
 
+// whyBroken returns why a run has ended early, or nil.
+func whyBroken(run *conform.Report) error {
+	if run.Broken == "" {
+		return nil
+	}
+	return errors.New(strings.Replace(run.Broken, "--limit", "limits.time in course.toml", 1))
+}
+
 // canBeTold reports whether the program learns its address when it starts.
 func (p *Program) canBeTold() bool { return strings.Contains(p.Command.Run, "{port}") }
 

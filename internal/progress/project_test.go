@@ -95,6 +95,22 @@ func TestUnconfirmedFailureHidesNoProvenOne(t *testing.T) {
 	}
 }
 
+// Without the landmarks, a server that is past the echo would fail at step 11.
+func TestTimeLimitAtTheLandmarks(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 16, "import sys", "import time; time.sleep(60)")
+	s.Course.Limits.Time = 3 * time.Second
+	screen := &impatient{pattern: regexp.MustCompile(`waiting for`), interrupt: sync.OnceFunc(func() { // for the next run
+		s.solve(conform.Server, 16)
+		s.Course.Limits.Time = time.Minute
+	})}
+	s.Out, s.Terminal = screen, true
+	if _, err := s.Assess(t.Context(), conform.Server, 0); err == nil || !strings.Contains(err.Error(), "limits.time") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
 func TestStatusNamesAWaitForTheStart(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"parley/internal/conform"
 	"parley/internal/conform/catalog"
@@ -88,17 +87,21 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 	if err != nil {
 		return err
 	}
-	passed := 0
-	for _, step := range s.Program.Steps() {
-		if step >= first {
-			if err := s.climb(ctx, step); err != nil {
-				return err
-			}
+	passed, err := s.climbFrom(ctx, first)
+	if err != nil {
+		return err
+	}
+	later, err := s.missedLandmark(ctx)
+	if err != nil {
+		s.Failure = nil // it may be no mistake
+		return err
+	}
+	if later != 0 {
+		s.Failure, s.skipped, s.unmet = nil, nil, nil
+		s.Furthest, first = later, later
+		if passed, err = s.climbFrom(ctx, first); err != nil {
+			return err
 		}
-		if !s.Passes() {
-			break
-		}
-		passed = step
 	}
 	climbed()
 	if cannotSync(s.Failure) {
@@ -120,6 +123,19 @@ func cannotSync(run *conform.Report) bool {
 	return run != nil && slices.ContainsFunc(run.Results, func(r conform.Result) bool {
 		return r.Check.ID == "client-sync" && r.Cause != ""
 	})
+}
+
+// climbFrom climbs until a step fails, and returns the one before.
+func (s *Standing) climbFrom(ctx context.Context, first int) (passed int, err error) {
+	for _, step := range s.Program.Steps() {
+		if step >= first {
+			if err := s.climb(ctx, step); err != nil || !s.Passes() {
+				return passed, err
+			}
+		}
+		passed = step
+	}
+	return passed, nil
 }
 
 // climb runs the checks that a step adds. If its landmark has failed at a glance, that gets its
@@ -190,8 +206,8 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	if err != nil {
 		return nil, err
 	}
-	if !proven && run.Broken != "" {
-		err = errors.New(strings.Replace(run.Broken, "--limit", "limits.time in course.toml", 1))
+	if !proven {
+		err = whyBroken(run)
 	}
 	switch {
 	case first == nil && err != nil:

@@ -135,6 +135,16 @@ func TestEchoIsNotAskedForAgain(t *testing.T) {
 	s.check(conform.Server, 0, "Step 14 is broken", "msg-reaches-others")
 }
 
+// A server that is too slow for a quick run must not get the task to send an echo again.
+func TestSlowServerIsPastTheEcho(t *testing.T) {
+	const slow = "def handle(self, line):\n        if not hasattr(ClientHandler, 'warm'):\n" +
+		"            import time; time.sleep(1.5); ClientHandler.warm = True"
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 16, "def handle(self, line):", slow)
+	s.check(conform.Server, 0, "Step 17 does not pass yet.")
+}
+
 // A mistake in every line must not send a finished server back to the echo.
 func TestWrongLineEndsAreNoMissingEcho(t *testing.T) {
 	t.Parallel()
