@@ -1,6 +1,9 @@
 package session
 
-import "parley/proto"
+import (
+	"parley/internal/hub"
+	"parley/proto"
+)
 
 // Memory limits the bytes that all sessions of a server hold for their peers (P-74).
 // Unsent answers and private messages, the queues themselves, unhandled input, requests that
@@ -22,6 +25,8 @@ type Memory struct {
 	asked   bool               // full was called, and Relieve will follow
 	shared  map[*byte]*sharing // by [arrayOf]
 	grown   bool               // shared has had manyShared records
+	source  *byte              // the array of the latest copy
+	copied  int                // bytes from it, for all outboxes
 }
 
 // sharing is an array that counts once, however many entries of outboxes hold it.
@@ -101,6 +106,19 @@ func (m *Memory) unshare(lines []byte) {
 	if m.grown && len(m.shared) == 0 {
 		m.shared, m.grown = make(map[*byte]*sharing), false
 	}
+}
+
+// mayCopy counts a copy of public lines. It reports false if the copies of their array would
+// together be larger than it. Then sharing the array is cheaper.
+func (m *Memory) mayCopy(lines []byte) bool {
+	if m == nil {
+		return true
+	}
+	if arrayOf(lines) != m.source {
+		m.source, m.copied = arrayOf(lines), 0
+	}
+	m.copied += len(lines)
+	return m.copied <= hub.SpoolSize
 }
 
 // leastAnswer is the size to which an answer of the history may always grow. The kernel takes that

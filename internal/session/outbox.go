@@ -29,7 +29,6 @@ type entry struct {
 	own    int32    // bytes of memory released with it
 	kind   entryKind
 	public bool // its array may be much larger, and has messages for all outboxes
-	copied bool // from a public one; see [outbox.hearNoMore]
 	shared bool // its array counts through [Memory.share], once for all outboxes
 }
 
@@ -132,7 +131,7 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 	return true
 }
 
-// mostCopied is how many bytes of copies may wait in an outbox. A crowd may hold the same messages.
+// mostCopied is how many bytes one call of hearNoMore copies. A crowd may hold the same messages.
 const mostCopied = 1 << 10
 
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
@@ -147,15 +146,14 @@ func (o *outbox) hearNoMore(m *Memory) {
 	room := mostCopied
 	for i := range o.queue.all() {
 		switch e := &o.queue.all()[i]; {
-		case e.copied:
-			room -= len(e.bytes)
-		case e.public && len(e.bytes) <= room:
+		case !e.public || e.shared && e.kind != behind: // an earlier call has decided
+		case len(e.bytes) <= room && m.mayCopy(e.bytes):
 			if room -= len(e.bytes); e.shared {
 				m.unshare(e.bytes)
 			}
-			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind, copied: true}
+			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind}
 			o.held += len(e.bytes)
-		case e.public && !e.shared:
+		case !e.shared:
 			e.shared = true
 			m.share(e.bytes, hub.Holds(e.bytes))
 		}

@@ -409,17 +409,38 @@ func TestCrowdGetsFewCopies(t *testing.T) {
 	}
 }
 
-// A reader that is behind sends sync and async after each message.
+// Readers that are behind send sync and async after each message.
 //
 // Rules: P-74
 func TestCopiesDoNotAddUp(t *testing.T) {
-	m, spool := NewMemory(1<<30, nil), new(hub.Spool)
-	var o outbox
-	for range 20 {
-		o.deliver(spool.Store(make([]byte, mostCopied/4)), 0, m)
+	m, spool, crowd := NewMemory(1<<30, nil), new(hub.Spool), make([]outbox, 100)
+	for range 50 {
+		message := spool.Store(make([]byte, mostCopied))
+		for i := range crowd {
+			crowd[i].deliver(message, 0, m)
+			crowd[i].push(entry{bytes: []byte("modeok\n")}, nil)
+			crowd[i].hearNoMore(m)
+		}
+	}
+	copied := 0
+	for _, o := range crowd {
+		copied += o.held - o.queue.size()
+	}
+	if copied > hub.SpoolSize {
+		t.Errorf("%d bytes are copies of one array", copied)
+	}
+}
+
+// One reader that is behind gets a short message from each array.
+//
+// Rules: P-74
+func TestShortMessagesHoldNoArrays(t *testing.T) {
+	m, o := NewMemory(1<<30, nil), new(outbox)
+	for range 200 {
+		o.deliver(new(hub.Spool).Store(make([]byte, mostCopied/2)), 0, m)
 		o.hearNoMore(m)
 	}
-	if copied := o.held - o.queue.size(); copied != mostCopied {
-		t.Errorf("the outbox holds %d bytes alone", copied)
+	if m.Held() != 0 {
+		t.Errorf("%d bytes count for arrays", m.Held())
 	}
 }
