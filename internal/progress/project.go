@@ -50,15 +50,15 @@ func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (
 	return false, err
 }
 
-// showKnown shows what was known at an error. It describes the failure of the unfinished part, or
-// else that of earlier, which may be nil. It returns the standing that it has described, or nil.
+// showKnown shows what was known at an error. It describes the failure of earlier, which is proven and may
+// be nil, or else that of the unfinished part. It returns the standing that it has described, or nil.
 func (p *Project) showKnown(ctx context.Context, err error, earlier *Standing) *Standing {
 	shown := earlier
 	if stop, ok := errors.AsType[unfinishedError](err); ok {
-		if !stop.known.Passes() {
+		if shown == nil || shown.Passes() {
 			shown = stop.known
 		}
-		if ctx.Err() != nil || len(stop.known.passed) > 0 || shown == stop.known {
+		if ctx.Err() != nil || len(stop.known.passed) > 0 || !stop.known.Passes() {
 			p.unfinished(stop.known)
 		}
 	}

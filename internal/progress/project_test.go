@@ -95,6 +95,18 @@ func TestUnconfirmedFailureHidesNoProvenOne(t *testing.T) {
 	}
 }
 
+func TestUnconfirmedFailureHidesNoEarlierPart(t *testing.T) {
+	t.Parallel()
+	s, screen := newStudent(t, "python"), new(strings.Builder)
+	s.Out = screen
+	s.solveOnce(conform.SumServer, 1, "int(numbers[1]) + int(numbers[2])", "7")
+	s.Course.Limits.Time *= 2 // the template of the client fails at once
+	_, err := s.Check(t.Context(), []conform.Target{conform.SumClient, conform.SumServer}, 1)
+	if err == nil || !strings.Contains(screen.String(), "hint sum-client 1") {
+		t.Errorf("%v, and the screen has %q", err, screen)
+	}
+}
+
 // Without the landmarks, a server that is past the echo would fail at step 11.
 func TestTimeLimitAtTheLandmarks(t *testing.T) {
 	t.Parallel()
