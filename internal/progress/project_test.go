@@ -66,7 +66,8 @@ func TestUnfinishedCheckShowsWhatIsKnown(t *testing.T) {
 }
 
 // solveOnce saves a server with a mistake. It hangs at its second start, so the time limit comes
-// before the failure is confirmed.
+// before the failure is confirmed. On a busy machine, any run may meet that limit. So call it only
+// after the runs that must finish.
 func (s student) solveOnce(part conform.Target, step int, right, wrong string) {
 	const hang = "import os, sys, time\nif os.path.exists('started'): time.sleep(60)\nopen('started', 'w')"
 	s.solve(part, step, right, wrong, "import sys", hang)
@@ -86,7 +87,7 @@ func TestUnconfirmedFailureHidesNoProvenOne(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
 	s.solve(conform.Server, 14)
-	screen := &impatient{pattern: regexp.MustCompile(`step 16, `), interrupt: sync.OnceFunc(func() { // for the earlier steps
+	screen := &impatient{pattern: regexp.MustCompile(`step 16, [1-9]`), interrupt: sync.OnceFunc(func() { // for the earlier steps
 		s.solveOnce(conform.Server, 14, "self.forward(text)", `self.forward(text + "!")`)
 	})}
 	s.Out, s.Terminal = screen, true
@@ -97,10 +98,11 @@ func TestUnconfirmedFailureHidesNoProvenOne(t *testing.T) {
 
 func TestUnconfirmedFailureHidesNoEarlierPart(t *testing.T) {
 	t.Parallel()
-	s, screen := newStudent(t, "python"), new(strings.Builder)
+	s := newStudent(t, "python")
+	screen := &impatient{pattern: regexp.MustCompile(`does not pass yet`), interrupt: sync.OnceFunc(func() { // for the next part
+		s.solveOnce(conform.SumServer, 1, "int(numbers[1]) + int(numbers[2])", "7")
+	})}
 	s.Out = screen
-	s.solveOnce(conform.SumServer, 1, "int(numbers[1]) + int(numbers[2])", "7")
-	s.Course.Limits.Time *= 2 // the template of the client fails at once
 	_, err := s.Check(t.Context(), []conform.Target{conform.SumClient, conform.SumServer}, 1)
 	if err == nil || !strings.Contains(screen.String(), "hint sum-client 1") {
 		t.Errorf("%v, and the screen has %q", err, screen)
@@ -111,13 +113,11 @@ func TestUnconfirmedFailureHidesNoEarlierPart(t *testing.T) {
 func TestTimeLimitAtTheLandmarks(t *testing.T) {
 	t.Parallel()
 	s := newStudent(t, "python")
-	s.solve(conform.Server, 16, "import sys", "import time; time.sleep(60)")
+	const hangOnce = "import os, sys, time\nif not os.path.exists('started'): open('started', 'w'); time.sleep(60)"
+	s.solve(conform.Server, 16, "import sys", hangOnce)
 	s.Course.Limits.Time = 3 * time.Second
-	screen := &impatient{pattern: regexp.MustCompile(`waiting for`), interrupt: sync.OnceFunc(func() { // for the next run
-		s.solve(conform.Server, 16)
-		s.Course.Limits.Time = time.Minute
-	})}
-	s.Out, s.Terminal = screen, true
+	raise := func() { s.Course.Limits.Time = time.Minute } // from the next run on
+	s.Out, s.Terminal = &impatient{pattern: regexp.MustCompile(`waiting for`), interrupt: raise}, true
 	if _, err := s.Assess(t.Context(), conform.Server, 0); err == nil || !strings.Contains(err.Error(), "limits.time") {
 		t.Errorf("the error is %v", err)
 	}

@@ -1,6 +1,7 @@
 package progress_test
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -138,11 +139,17 @@ func TestEchoIsNotAskedForAgain(t *testing.T) {
 // A server that is too slow for a quick run must not get the task to send an echo again.
 func TestSlowServerIsPastTheEcho(t *testing.T) {
 	const slow = "def handle(self, line):\n        if not hasattr(ClientHandler, 'warm'):\n" +
-		"            import time; time.sleep(1.5); ClientHandler.warm = True"
+		"            import time; time.sleep(1.1); ClientHandler.warm = True"
 	t.Parallel()
 	s := newStudent(t, "python")
 	s.solve(conform.Server, 16, "def handle(self, line):", slow)
-	s.check(conform.Server, 0, "Step 17 does not pass yet.")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	screen := &impatient{pattern: regexp.MustCompile(`step 14, `), interrupt: interrupt}
+	s.Out, s.Terminal = screen, true
+	if s.Assess(ctx, conform.Server, 0); ctx.Err() == nil {
+		t.Errorf("the checks have not reached step 14: %q", screen)
+	}
 }
 
 // A mistake in every line must not send a finished server back to the echo.
