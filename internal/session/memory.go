@@ -1,6 +1,8 @@
 package session
 
 import (
+	"weak"
+
 	"parley/internal/hub"
 	"parley/proto"
 )
@@ -25,8 +27,10 @@ type Memory struct {
 	asked   bool               // full was called, and Relieve will follow
 	shared  map[*byte]*sharing // by [arrayOf]
 	grown   bool               // shared has had manyShared records
-	source  *byte              // the array of the latest copy
-	copied  int                // bytes from it, for all outboxes
+
+	// copied has the bytes that all outboxes have copied from an array. A key must not keep
+	// the array alive, because the copies are there to release it.
+	copied map[weak.Pointer[byte]]int
 }
 
 // sharing is an array that counts once, however many entries of outboxes hold it.
@@ -44,7 +48,7 @@ func arrayOf(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
 // NewMemory returns a Memory with a limit in bytes. Above the limit it calls full once,
 // which must arrange a call of [Memory.Relieve] soon.
 func NewMemory(limit int, full func()) *Memory {
-	return &Memory{limit: limit, full: full, shared: make(map[*byte]*sharing)}
+	return &Memory{limit: limit, full: full, shared: make(map[*byte]*sharing), copied: make(map[weak.Pointer[byte]]int)}
 }
 
 // SharedBlocks returns the maximum number of bytes of public messages that all outboxes
@@ -108,18 +112,27 @@ func (m *Memory) unshare(lines []byte) {
 	}
 }
 
-// mayCopy counts a copy of public lines. It reports false if the copies of their array would
-// together be larger than it. Then sharing the array is cheaper.
+// mayCopy counts a copy of public lines. All copies of an array may have half of its size.
+// For more it reports false: a crowd may hold the same messages, and then sharing is cheaper.
 func (m *Memory) mayCopy(lines []byte) bool {
-	if m == nil {
-		return true
+	most := hub.Holds(lines) / 2
+	if m == nil || len(lines) > most {
+		return len(lines) <= most
 	}
-	if arrayOf(lines) != m.source {
-		m.source, m.copied = arrayOf(lines), 0
+	array := weak.Make(arrayOf(lines))
+	copied := m.copied[array] + len(lines)
+	if copied > most {
+		return false
 	}
-	m.copied += len(lines)
-	return m.copied <= hub.SpoolSize
+	if len(m.copied) == manyArrays {
+		clear(m.copied) // an array that is still in use may be copied again
+	}
+	m.copied[array] = copied
+	return true
 }
+
+// manyArrays is the most arrays whose copies are remembered. They have 64 MiB of messages.
+const manyArrays = 1 << 10
 
 // leastAnswer is the size to which an answer of the history may always grow. The kernel takes that
 // much at once.

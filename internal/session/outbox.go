@@ -28,7 +28,7 @@ type entry struct {
 	place  *promise // if not nil, bytes has at most the answer's beginning, and nothing behind it is sent
 	own    int32    // bytes of memory released with it
 	kind   entryKind
-	public bool // its array may be much larger, and has messages for all outboxes
+	public bool // its array may be much larger, and has messages for all outboxes; until hearNoMore
 	shared bool // its array counts through [Memory.share], once for all outboxes
 }
 
@@ -131,9 +131,6 @@ func (e *entry) lengthen(lines []byte, kind entryKind) bool {
 	return true
 }
 
-// mostCopied is how many bytes one call of hearNoMore copies. A crowd may hold the same messages.
-const mostCopied = 1 << 10
-
 // hearNoMore is for a peer that does not get the next messages. Other outboxes drop what this
 // one holds, so its messages count from now on (see [Memory]). A short one may hold a large array
 // that nobody else uses, so it is copied. For all others the whole array counts,
@@ -143,12 +140,13 @@ func (o *outbox) hearNoMore(m *Memory) {
 		return // a client can repeat sync thousands of times in one read
 	}
 	o.heard = false
-	room := mostCopied
 	for i := range o.queue.all() {
-		switch e := &o.queue.all()[i]; {
-		case !e.public || e.shared && e.kind != behind: // an earlier call has decided
-		case len(e.bytes) <= room && m.mayCopy(e.bytes):
-			if room -= len(e.bytes); e.shared {
+		e := &o.queue.all()[i]
+		switch {
+		case !e.public:
+			continue
+		case m.mayCopy(e.bytes):
+			if e.shared {
 				m.unshare(e.bytes)
 			}
 			*e = entry{bytes: bytes.Clone(e.bytes), own: int32(len(e.bytes)), kind: e.kind}
@@ -157,6 +155,7 @@ func (o *outbox) hearNoMore(m *Memory) {
 			e.shared = true
 			m.share(e.bytes, hub.Holds(e.bytes))
 		}
+		e.public = false
 	}
 }
 

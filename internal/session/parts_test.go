@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 	"unsafe"
+	"weak"
 
 	"parley/internal/hub"
 	"parley/proto"
@@ -252,16 +253,20 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 	}
 }
 
-// Peers that leave with long messages get no copies. Each array that they hold counts once for all of
-// them, until its last message is sent.
+// Others have made all copies that are allowed, and peers leave. Each array that they hold counts
+// once for all of them, until its last message is sent.
 //
 // Rules: P-74
 func TestLeaverCountsItsArrays(t *testing.T) {
 	var o, other outbox
 	var spools [2]hub.Spool
 	const each, array = 5, hub.SpoolSize + sharingSize
-	line := make([]byte, mostCopied+1)
+	line := make([]byte, 1000)
 	l := &Limits{Memory: NewMemory(1<<20, func() {})}
+	for i := range spools {
+		for l.Memory.mayCopy(spools[i].Store(line)) {
+		}
+	}
 	o.push(entry{bytes: make([]byte, backlog)}, l)
 	other.push(entry{bytes: make([]byte, backlog)}, l)
 	for i := range 2 * each {
@@ -384,50 +389,38 @@ func TestRecordsOfSharedArraysCount(t *testing.T) {
 	runtime.KeepAlive(lines)
 }
 
-// A crowd is behind by the same messages, and then leaves or sends sync. Copies would count for each.
-// Answers between the messages make many short entries of them.
-//
-// Rules: P-74
-func TestCrowdGetsFewCopies(t *testing.T) {
-	for _, size := range []int{mostCopied / 4, 2 * mostCopied} {
-		m, spool, crowd := NewMemory(1<<30, nil), new(hub.Spool), make([]outbox, 100)
-		for range 20 {
-			message := spool.Store(make([]byte, size))
-			for i := range crowd {
-				crowd[i].deliver(message, 0, m)
-				crowd[i].push(entry{bytes: []byte("modeok\n")}, nil)
-			}
-		}
-		for _, o := range crowd {
-			if o.hearNoMore(m); o.held-o.queue.size() > mostCopied {
-				t.Fatalf("an outbox holds %d bytes alone", o.held)
-			}
-		}
-		if m.Held() != hub.SpoolSize+sharingSize {
-			t.Errorf("%d bytes count for one array", m.Held())
-		}
-	}
-}
+// mostCopied is how much of one array all outboxes may copy.
+const mostCopied = hub.SpoolSize / 2
 
-// Readers that are behind send sync and async after each message.
+// A crowd is behind by the same messages, with answers between them. Its members send sync after each
+// message, or after the last one. Those with stamps hear from another spool.
 //
 // Rules: P-74
 func TestCopiesDoNotAddUp(t *testing.T) {
-	m, spool, crowd := NewMemory(1<<30, nil), new(hub.Spool), make([]outbox, 100)
-	for range 50 {
-		message := spool.Store(make([]byte, mostCopied))
-		for i := range crowd {
-			crowd[i].deliver(message, 0, m)
-			crowd[i].push(entry{bytes: []byte("modeok\n")}, nil)
-			crowd[i].hearNoMore(m)
+	const messages = 50
+	for _, c := range []struct{ size, spools, syncEvery int }{
+		{250, 1, messages}, {1000, 1, messages}, {1000, 1, 1}, {1000, 2, 1}, {1000, 5, 3},
+	} {
+		m, spools, crowd := NewMemory(1<<30, nil), make([]hub.Spool, c.spools), make([]outbox, 100)
+		for n := 1; n <= messages; n++ {
+			var forms [][]byte
+			for i := range spools {
+				forms = append(forms, spools[i].Store(make([]byte, c.size)))
+			}
+			for i := range crowd {
+				crowd[i].deliver(forms[i%c.spools], 0, m)
+				if crowd[i].push(entry{bytes: []byte("modeok\n")}, nil); n%c.syncEvery == 0 {
+					crowd[i].hearNoMore(m)
+				}
+			}
 		}
-	}
-	copied := 0
-	for _, o := range crowd {
-		copied += o.held - o.queue.size()
-	}
-	if copied > hub.SpoolSize {
-		t.Errorf("%d bytes are copies of one array", copied)
+		copied := 0
+		for _, o := range crowd {
+			copied += o.held - o.queue.size()
+		}
+		if copied > c.spools*mostCopied || m.Held() != c.spools*(hub.SpoolSize+sharingSize) {
+			t.Errorf("%+v: %d bytes are copies, and %d count for arrays", c, copied, m.Held())
+		}
 	}
 }
 
@@ -436,11 +429,18 @@ func TestCopiesDoNotAddUp(t *testing.T) {
 // Rules: P-74
 func TestShortMessagesHoldNoArrays(t *testing.T) {
 	m, o := NewMemory(1<<30, nil), new(outbox)
-	for range 200 {
-		o.deliver(new(hub.Spool).Store(make([]byte, mostCopied/2)), 0, m)
+	first := new(hub.Spool).Store([]byte("msg bob a\n"))
+	o.deliver(first, 0, m)
+	o.hearNoMore(m)
+	array := weak.Make(&first[0])
+	if runtime.GC(); array.Value() != nil {
+		t.Error("the first array is alive")
+	}
+	for range 2 * manyArrays {
+		o.deliver(new(hub.Spool).Store(make([]byte, 500)), 0, m)
 		o.hearNoMore(m)
 	}
-	if m.Held() != 0 {
-		t.Errorf("%d bytes count for arrays", m.Held())
+	if m.Held() != 0 || len(m.copied) > manyArrays {
+		t.Errorf("%d bytes count for arrays, and %d are remembered", m.Held(), len(m.copied))
 	}
 }
