@@ -2,6 +2,7 @@ package progress
 
 import (
 	"context"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -24,15 +25,6 @@ var landmarks = []string{
 
 func isLandmark(c *conform.Check) bool { return slices.Contains(landmarks, c.ID) }
 
-// marks returns the program's landmarks, in the order of their steps.
-func (p *Program) marks() []*conform.Check {
-	marks := slices.DeleteFunc(slices.Clone(catalog.For(p.Part)), func(c *conform.Check) bool {
-		return !isLandmark(c) || !p.setting().Has(c.Step)
-	})
-	slices.SortFunc(marks, func(a, b *conform.Check) int { return a.Step - b.Step })
-	return marks
-}
-
 // isUnseen reports whether a step changes nothing that a peer can prove.
 func (p *Program) isUnseen(step int) bool {
 	return p.Part == conform.Server && slices.Contains([]int{2, 4, 5, 6, 7, 8, 9, 10, 12}, step)
@@ -48,7 +40,10 @@ func glance(step int) conform.Options {
 func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
 	p := s.Program
 	p.say("looking for your step")
-	marks := p.marks()
+	marks := slices.DeleteFunc(slices.Clone(catalog.For(p.Part)), func(c *conform.Check) bool {
+		return !isLandmark(c) || !p.setting().Has(c.Step)
+	})
+	slices.SortFunc(marks, func(a, b *conform.Check) int { return a.Step - b.Step })
 	runs, err := p.probe(ctx, marks)
 	for i, c := range marks {
 		if isRight(runs[i]) || s.Furthest == 1 && forwards(runs[i]) { // an echo may go to the wrong client
@@ -93,8 +88,10 @@ func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]*conform
 	}
 	for i, c := range marks {
 		all.Go(func() (err error) {
-			runs[i], err = p.look(ctx, c, glance(c.Step))
-			return err
+			if runs[i], err = p.run(ctx, marks[i:i+1], glance(c.Step)); err != nil {
+				return err
+			}
+			return whyBroken(runs[i]) // such a run says nothing about the step
 		})
 		if c.Step == 1 && (all.Wait() != nil || !isRight(runs[i])) {
 			break
@@ -103,36 +100,23 @@ func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]*conform
 	return runs, all.Wait()
 }
 
-// look runs one landmark. A run that ends early says nothing about the step, so that is an error.
-func (p *Program) look(ctx context.Context, mark *conform.Check, opts conform.Options) (*conform.Report, error) {
-	run, err := p.run(ctx, []*conform.Check{mark}, opts)
-	if err != nil {
-		return nil, err
-	}
-	return run, whyBroken(run)
-}
+// answer begins a reply that a server learns only after it has lost its echo.
+var answer = regexp.MustCompile(`^(msgok|msgerr|cmderr)\b`)
 
-// missedLandmark returns the step that has replaced the failing feature, if the program is there
-// after all. Otherwise it returns 0. A slow server misses its landmarks, and then fails the echo.
-// One that says nothing gets no second look, because each beginner would have to wait for it.
-func (s *Standing) missedLandmark(ctx context.Context) (int, error) {
-	if s.Failure == nil || len(s.Failure.Results) == 0 {
-		return 0, nil
+// pastTheEcho returns the step that replaces the echo, if the server has sent an answer in place
+// of one. Otherwise it returns 0. A slow server gets there, because it misses all landmarks.
+func (s *Standing) pastTheEcho() int {
+	if s.Failure == nil || len(s.Failure.Results) == 0 || s.Failure.Results[0].Check.ID != "echo" {
+		return 0
 	}
-	failed := &s.Failure.Results[0]
-	if s.Furthest > 1 || !isLandmark(failed.Check) || failed.Kind == conform.Timeout {
-		return 0, nil
+	failed, steps := &s.Failure.Results[0], s.Program.Steps()
+	next := slices.IndexFunc(steps, func(step int) bool { return s.Program.replaces(failed.Check.Step, step) })
+	if next < 0 || !slices.ContainsFunc(failed.Events, func(e record.Event) bool {
+		return e.Kind == record.Received && answer.MatchString(e.Data)
+	}) {
+		return 0
 	}
-	for _, c := range s.Program.marks() {
-		if c.Step > failed.Check.Step && !failed.Check.HoldsAt(c.Step) {
-			run, err := s.Program.look(ctx, c, conform.Options{Step: c.Step, Once: true})
-			if err != nil || !isRight(run) && !forwards(run) {
-				return 0, err
-			}
-			return c.Step, nil
-		}
-	}
-	return 0, nil
+	return steps[next]
 }
 
 // isRight reports whether all checks of a run have passed.

@@ -88,20 +88,14 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 		return err
 	}
 	passed, err := s.climbFrom(ctx, first)
-	if err != nil {
-		return err
-	}
-	later, err := s.missedLandmark(ctx)
-	if err != nil {
-		s.Failure = nil // it may be no mistake
-		return err
-	}
-	if later != 0 {
-		s.Failure, s.skipped, s.unmet = nil, nil, nil
-		s.Furthest, first = later, later
-		if passed, err = s.climbFrom(ctx, first); err != nil {
-			return err
+	if later := s.pastTheEcho(); later != 0 {
+		s.Failure, s.skipped, s.unmet, first = nil, nil, nil, later
+		if err == nil {
+			passed, err = s.climbFrom(ctx, first)
 		}
+	}
+	if err != nil {
+		return err
 	}
 	climbed()
 	if cannotSync(s.Failure) {

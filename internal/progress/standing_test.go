@@ -138,11 +138,10 @@ func TestEchoIsNotAskedForAgain(t *testing.T) {
 
 // A server that is too slow for a quick run must not get the task to send an echo again.
 func TestSlowServerIsPastTheEcho(t *testing.T) {
-	const slow = "def handle(self, line):\n        if not hasattr(ClientHandler, 'warm'):\n" +
-		"            import time; time.sleep(1.1); ClientHandler.warm = True"
+	const greeting, pause = `print("A client has connected from", address)`, "import time; time.sleep(0 if 'warm' in globals() else 2); warm = True"
 	t.Parallel()
 	s := newStudent(t, "python")
-	s.solve(conform.Server, 16, "def handle(self, line):", slow)
+	s.solve(conform.Server, 16, greeting, pause)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	screen := &impatient{pattern: regexp.MustCompile(`step 14, `), interrupt: interrupt}
