@@ -50,14 +50,12 @@ func (p *Project) Check(ctx context.Context, parts []conform.Target, step int) (
 	return false, err
 }
 
-// showKnown shows what was known at an error. It describes the failure of earlier, which is proven and may
-// be nil, or else that of the unfinished part. It returns the standing that it has described, or nil.
+// showKnown shows what was known at an error. It describes the failure of the unfinished part, or that
+// of earlier, which may be nil. It returns the standing that it has described, or nil.
 func (p *Project) showKnown(ctx context.Context, err error, earlier *Standing) *Standing {
 	shown := earlier
 	if stop, ok := errors.AsType[unfinishedError](err); ok {
-		if shown == nil || shown.Passes() {
-			shown = stop.known
-		}
+		shown = prefer(shown, stop.known, p.Current())
 		if ctx.Err() != nil || len(stop.known.passed) > 0 || !stop.known.Passes() {
 			p.unfinished(stop.known)
 		}
@@ -79,12 +77,18 @@ func (p *Project) overview(ctx context.Context, parts []conform.Target, step int
 			return shown, err
 		}
 		p.bar(s)
-		if shown == nil || shown.Passes() || part == current && !s.Passes() {
-			shown = s
-		}
+		shown = prefer(shown, s, current)
 	}
 	p.details(shown)
 	return shown, nil
+}
+
+// prefer returns which of two standings to describe. The earlier one may be nil.
+func prefer(earlier, later *Standing, current conform.Target) *Standing {
+	if earlier == nil || earlier.Passes() || later.Program.Part == current && !later.Passes() && !later.unconfirmed {
+		return later
+	}
+	return earlier
 }
 
 // Hints returns the hints for a step in the project's language.

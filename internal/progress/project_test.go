@@ -3,6 +3,7 @@ package progress_test
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -105,6 +106,20 @@ func TestUnconfirmedFailureHidesNoEarlierPart(t *testing.T) {
 	s.Out = screen
 	_, err := s.Check(t.Context(), []conform.Target{conform.SumClient, conform.SumServer}, 1)
 	if err == nil || !strings.Contains(screen.String(), "hint sum-client 1") {
+		t.Errorf("%v, and the screen has %q", err, screen)
+	}
+}
+
+func TestEarlierPartHidesNoProvenFailure(t *testing.T) {
+	t.Parallel()
+	s, later := newStudent(t, "python"), time.Now().Add(time.Minute)
+	s.solve(conform.Server, 14)
+	must(t, os.Chtimes(filepath.Join(s.Folder, "server", "server.py"), later, later)) // so it is the current part
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	screen := &impatient{pattern: regexp.MustCompile(`(?s)step 16, .*step 15, `), interrupt: interrupt}
+	s.Out, s.Terminal = screen, true
+	if _, err := s.Check(ctx, []conform.Target{conform.SumClient, conform.Server}, 0); err == nil || !strings.Contains(screen.String(), "hint server 16") {
 		t.Errorf("%v, and the screen has %q", err, screen)
 	}
 }

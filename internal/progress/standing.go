@@ -33,6 +33,8 @@ type Standing struct {
 	unmet   *conform.Report         // of the first of them that has met a mistake; see [conform.T.Unmet]
 	warning string                  // the first one; see [conform.T.Warn]
 	passed  map[*conform.Check]bool // in any run
+
+	unconfirmed bool // Failure is from a run that has ended early
 }
 
 // unfinishedError is the reason why there is no verdict, and what was known until then.
@@ -153,7 +155,7 @@ func (s *Standing) verify(ctx context.Context, opts conform.Options, wanted func
 	}
 	failure, err := s.firstFailure(ctx, checks, opts)
 	if failure != nil && (err == nil || s.Failure == nil) { // one of an unfinished run replaces no proven one
-		s.Failure, s.Step = failure, opts.Step
+		s.Failure, s.Step, s.unconfirmed = failure, opts.Step, err != nil
 		for _, result := range failure.Results {
 			s.Step = result.Check.Step
 		}

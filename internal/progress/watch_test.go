@@ -1,9 +1,11 @@
 package progress_test
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -188,6 +190,24 @@ func TestWatchShowsWhatIsKnown(t *testing.T) {
 	w.sees("how to start the server", "q quit")
 	w.keys <- 'a'
 	if screen := w.sees("q quit"); !strings.Contains(screen, "FAILED") || !strings.Contains(screen, "how to start the server") {
+		t.Errorf("the screen has %q", screen)
+	}
+}
+
+func TestWatchAtTheTimeLimit(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 14)
+	ctx, quit := context.WithCancel(t.Context())
+	defer quit()
+	screen := &impatient{pattern: regexp.MustCompile(`step 14, [1-9]|q quit`)}
+	screen.interrupt = func() {
+		if s.Course.Limits.Time = time.Nanosecond; strings.Contains(screen.String(), "q quit") { // from the next run on
+			quit()
+		}
+	}
+	s.Out, s.Terminal = screen, true
+	if s.Watch(ctx, conform.Server, nil); !strings.Contains(screen.String(), "Stopped without a verdict") {
 		t.Errorf("the screen has %q", screen)
 	}
 }
