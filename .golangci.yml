@@ -177,7 +177,7 @@ linters:
         menu-is-plain-text:
           list-mode: strict
           files: ["${base-path}/internal/menu/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/client$]
+          allow: [$gostd, parley/proto$, parley/internal/errno$, parley/client$]
           deny:
             - {pkg: parley, desc: "the menu is an ordinary user of the public client"}
             - &plain {pkg: github.com, desc: "the menu is a plain reader and writer, no terminal library, so that a program can drive it"}
@@ -185,7 +185,7 @@ linters:
         uplink-has-no-display:
           list-mode: strict
           files: ["${base-path}/internal/chat/uplink/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/client$]
+          allow: [$gostd, parley/proto$, parley/internal/errno$, parley/client$]
           deny:
             - {pkg: parley, desc: "the uplink is an ordinary user of the public client, for scripts and people alike"}
             - *module
@@ -199,7 +199,7 @@ linters:
         displays-show-a-chat:
           list-mode: strict
           files: ["${base-path}/internal/chat/screen/**", "${base-path}/internal/chat/plain/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/client$, parley/internal/chat$, parley/internal/chat/uplink$, parley/internal/explain$, parley/internal/rules$, charm.land/bubbletea/v2$, github.com/charmbracelet/colorprofile$, github.com/charmbracelet/x/ansi$, github.com/ergochat/readline$, parley/internal/terminal$]
+          allow: [$gostd, parley/proto$, parley/internal/errno$, parley/client$, parley/internal/chat$, parley/internal/chat/uplink$, parley/internal/explain$, parley/internal/rules$, charm.land/bubbletea/v2$, github.com/charmbracelet/colorprofile$, github.com/charmbracelet/x/ansi$, github.com/ergochat/readline$, parley/internal/terminal$]
           deny:
             - {pkg: parley, desc: "a display knows neither a server nor the other display"}
             - {pkg: charm.land, desc: "lipgloss and bubbles would run tmux at the start of every subcommand (decision 36)"}
@@ -222,7 +222,7 @@ linters:
         target-is-an-address:
           list-mode: strict
           files: ["${base-path}/internal/target/**", "!$test"]
-          allow: [$gostd, parley/internal/wire$]
+          allow: [$gostd, parley/internal/errno$, parley/internal/wire$]
           deny:
             - {pkg: parley, desc: "which address a tool may aim at is no matter of what it does there"}
             - *module
@@ -230,7 +230,7 @@ linters:
         checker-shares-no-code:
           list-mode: strict
           files: ["${base-path}/internal/conform/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/internal/rules$, parley/internal/pcapng$, parley/internal/conform, github.com/BurntSushi/toml$, github.com/creack/pty$, golang.org/x/sys/unix$]
+          allow: [$gostd, parley/proto$, parley/internal/errno$, parley/internal/rules$, parley/internal/pcapng$, parley/internal/conform, github.com/BurntSushi/toml$, github.com/creack/pty$, golang.org/x/sys/unix$]
           deny:
             - {pkg: parley, desc: "a checker that uses the code it judges would share its bugs; the rule ids of proto and the page they stand on are all it needs"}
             - {pkg: github.com, desc: "a checker makes do with the standard library, TOML and pseudo-terminals"}
@@ -267,7 +267,7 @@ linters:
         play-shares-no-bugs:
           list-mode: strict
           files: ["${base-path}/internal/transcript/play/**", "!$test"]
-          allow: [$gostd, parley/proto$, parley/internal/transcript$]
+          allow: [$gostd, parley/proto$, parley/internal/errno$, parley/internal/transcript$]
           deny:
             - {pkg: parley, desc: "a judge that uses the code it judges, or our client, would share its bugs"}
             - *module
@@ -291,6 +291,8 @@ linters:
           msg: return an error; only cmd/parley/main.go ends the program
         - pattern: ^time\.Sleep$
           msg: a test waits for an event, never for a time; inside a synctest bubble say so in a nolint
+        - pattern: ^syscall\.E(ADDR|CONN).*$
+          msg: Windows has other numbers; ask internal/errno
         # These hold in the packages that are values, see the exclusions.
         - pattern: ^time\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)$
           msg: a value has no clock; take the time as a parameter
@@ -337,6 +339,9 @@ linters:
       - path-except: _test\.go$
         linters: [forbidigo]
         text: a test waits for an event
+      - path: (^internal/errno/.*|_test\.go)$
+        linters: [forbidigo]
+        text: Windows has other numbers
       - path-except: ^internal/(session|hub|room)/
         linters: [forbidigo]
         text: a value has no clock

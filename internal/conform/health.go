@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"parley/internal/errno"
 )
 
 // A server that a check has brought down, or broken, would fail the checks after it too.
@@ -123,7 +125,7 @@ func (r *run) checkProgram(suspects []string) {
 // isDead returns how the server was found to be dead, or "" if it is alive.
 func (r *run) isDead() (how string) {
 	conn, err := r.dial(0)
-	if isLocal(err) {
+	if errno.IsShortage(err) {
 		return "" // the check that noticed ends the run
 	}
 	if err != nil {

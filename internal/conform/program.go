@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"parley/internal/errno"
 )
 
 // ServerProgram is a server under test that the run starts itself.
@@ -248,7 +250,7 @@ func (t *ServerT) ready() {
 	var err error
 	t.start, t.used, err = t.run.host.ready(t.ctx, t.run.alone.Load())
 	if err != nil && t.ctx.Err() == nil {
-		noRoom := errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EAGAIN) || isLocal(err)
+		noRoom := errno.IsInUse(err) || errors.Is(err, syscall.EAGAIN) || errno.IsShortage(err)
 		if noRoom && t.run.accepted.Load() > 0 { // the machine's fault, and not the program's (decision 28)
 			t.run.breakOff(fmt.Sprintf("%v: %v", errNoRestart, err))
 			t.run.giveUp(errNoRestart)
@@ -315,7 +317,7 @@ func (t *ServerT) dial() (net.Conn, error) {
 	if t.opts.Server == nil || len(t.peers) > 0 {
 		return conn, err
 	}
-	if isRefused(err) || errors.Is(err, errReplaced) {
+	if errno.IsRefused(err) || errors.Is(err, errReplaced) {
 		t.run.host.replace(t.start)
 		t.ready()
 		conn, err = t.run.dial(t.start)
@@ -335,9 +337,9 @@ func (r *run) dial(start int) (net.Conn, error) {
 			r.accepted.Add(1)
 			r.host.accepted()
 			return conn, nil
-		case isLocal(err) || r.ctx.Err() != nil:
+		case errno.IsShortage(err) || r.ctx.Err() != nil:
 			return nil, err
-		case isRefused(err):
+		case errno.IsRefused(err):
 			err = r.host.refused(r.opts.Address, err)
 		}
 		if err != nil {
@@ -364,7 +366,7 @@ func (r *run) explainAbsence(err error) {
 
 func whyAbsent(err error) string {
 	switch {
-	case isRefused(err):
+	case errno.IsRefused(err):
 		return "connection refused; start the server first, or check the port"
 	case errors.Is(err, errNoRoom):
 		return "no answer in time; restart the server if it still serves earlier clients, or check the address and the firewall"
@@ -387,10 +389,4 @@ func (r *run) miss(absent *AbsentError) {
 		r.absent = absent
 	}
 	r.giveUp(nil)
-}
-
-// isRefused reports whether nobody listens at an address.
-func isRefused(err error) bool {
-	const onWindows = syscall.Errno(10061) // WSAECONNREFUSED
-	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, onWindows)
 }

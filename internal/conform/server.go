@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"parley/internal/errno"
 )
 
 // ServerT is one run of a check of a server. The check connects to it.
@@ -102,7 +102,7 @@ func (t *ServerT) open(who string) net.Conn {
 	conn, err := t.dial()
 	if err != nil {
 		t.stopIfInterrupted()
-		if isLocal(err) {
+		if errno.IsShortage(err) {
 			t.Fail(BrokeOff, "a connection", "this machine cannot open another one; raise the limit of open files (ulimit -n): %v", err)
 		}
 		if errors.Is(err, errNoRoom) && t.opts.isOneByOne(t.check.Target) {
@@ -202,13 +202,6 @@ func (t *ServerT) close() {
 // errNoRoom means that a listening server did not accept a connection in time, because
 // its queue is full.
 var errNoRoom = errors.New("the server accepted no connection")
-
-// isLocal reports whether a connection failed because this machine has no file descriptor,
-// memory or port left. The server is not to blame for that.
-func isLocal(err error) bool {
-	return slices.ContainsFunc([]error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL},
-		func(shortage error) bool { return errors.Is(err, shortage) })
-}
 
 // dial connects to the server under test, with a timeout on the checker's clock.
 func (o *Options) dial(ctx context.Context, c *clock) (net.Conn, error) {

@@ -12,9 +12,9 @@ import (
 	"net"
 	"net/netip"
 	"strings"
-	"syscall"
 	"time"
 
+	"parley/internal/errno"
 	"parley/internal/explain"
 	"parley/proto"
 )
@@ -98,7 +98,7 @@ func (x *examination) reach(ctx context.Context, addrs []netip.Addr) (reached ne
 		}
 		timeout, _ := errors.AsType[net.Error](err)
 		switch {
-		case errors.Is(err, syscall.ECONNREFUSED):
+		case errno.IsRefused(err):
 			refused = append(refused, address)
 		case timeout != nil && timeout.Timeout():
 			x.problem("the host is off, or a firewall drops the connection: ask who runs the server", "%s does not answer", address)

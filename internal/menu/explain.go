@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"syscall"
 
 	"parley/client"
+	"parley/internal/errno"
 	"parley/proto"
 )
 
@@ -42,7 +42,7 @@ func (m *menu) whyEnded(err error) string {
 		return "The server closed the connection in the middle of a line."
 	case errors.Is(err, io.EOF):
 		return "The server closed the connection."
-	case errors.Is(err, syscall.ECONNRESET):
+	case errno.IsReset(err):
 		return "The server reset the connection."
 	}
 	return fmt.Sprintf("The connection failed: %s.", proto.Visible(err.Error()))
@@ -54,7 +54,7 @@ func (m *menu) whyNotConnected(err error) string {
 	switch {
 	case errors.As(err, &lookup) && lookup.IsNotFound:
 		return fmt.Sprintf("The address %s does not exist.", m.opts.Address)
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.IsRefused(err):
 		return fmt.Sprintf("No server is listening at %s. Start it first, or check the port.", m.opts.Address)
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Sprintf("%s did not answer within %v.", m.opts.Address, m.opts.Timeout)

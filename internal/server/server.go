@@ -21,6 +21,7 @@ import (
 	"parley/internal/buffers"
 	"parley/internal/cluster"
 	"parley/internal/control"
+	"parley/internal/errno"
 	"parley/internal/history"
 	"parley/internal/hub"
 	"parley/internal/loop"
@@ -210,7 +211,7 @@ const stopTime = 6 * time.Second
 // it holds its history and its admin address until the end.
 func (s *Server) takeOver(open func() error) error {
 	inUse := func(err error) bool {
-		return errors.Is(err, history.ErrInUse) || errors.Is(err, syscall.EADDRINUSE)
+		return errors.Is(err, history.ErrInUse) || errno.IsInUse(err)
 	}
 	err := open()
 	if inUse(err) {
@@ -284,7 +285,7 @@ func (s *Server) listen(ctx context.Context, opts Options) error {
 	}
 	for _, svc := range []*service{s.chat("chat", "listen", opts.Listen), secure, s.sum(opts.Sum), s.browsers(opts), s.administration("board", opts.Board, opts.BoardPage, origins(opts))} {
 		err := s.listenFor(ctx, svc, opts.PeerTimeout)
-		if errors.Is(err, syscall.EADDRINUSE) && svc.name == "web" && opts.Web == "" { // the page's address is only a default
+		if errno.IsInUse(err) && svc.name == "web" && opts.Web == "" { // the page's address is only a default
 			s.log.Warn("no web page: its port is taken; give --web another one, or off", "address", svc.address)
 		} else if err != nil {
 			s.closeServices(nil)
@@ -335,9 +336,9 @@ func listenError(option, address string, err error) error {
 	}
 	advice := "choose another address"
 	switch {
-	case errors.Is(err, syscall.EADDRINUSE):
+	case errno.IsInUse(err):
 		advice = "stop the other program or " + advice
-	case errors.Is(err, syscall.EADDRNOTAVAIL):
+	case errno.IsUnavailable(err):
 		advice = "this machine does not have this address now; " + advice
 	case errors.Is(err, syscall.EACCES):
 		advice = "only administrators may use this port; " + advice

@@ -11,9 +11,9 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
+	"parley/internal/errno"
 	"parley/internal/loop"
 	"parley/internal/session"
 	"parley/internal/warmup"
@@ -177,7 +177,7 @@ func (svc *service) host(nc net.Conn, at place) {
 		ctx, cancel := context.WithTimeout(s.accepting, handshakeTime)
 		defer cancel()
 		if err := secure.HandshakeContext(ctx); err != nil {
-			if left := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); !left { // a health check leaves
+			if left := errors.Is(err, io.EOF) || errno.IsReset(err); !left { // a health check leaves
 				s.seldom.Info("no TLS handshake", "service", svc.name, "remote", remote.String(), "error", excerpt(err.Error()))
 			}
 			_ = nc.Close()

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"syscall"
 
+	"parley/internal/errno"
 	"parley/internal/wire"
 )
 
@@ -88,8 +89,8 @@ func (s *Server) Dial(ctx context.Context) (net.Conn, error) {
 // unreachable explains why nothing accepts a connection at address.
 func unreachable(address string, err error) error {
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("cannot connect to %s: %w; start the server first, or check the port", address, syscall.ECONNREFUSED)
+	case errno.IsRefused(err):
+		return fmt.Errorf("cannot connect to %s: %w; start the server first, or check the port", address, syscall.ECONNREFUSED) //nolint:forbidigo // for its short text
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("cannot connect to %s: no answer in time; check the address and the firewall", address)
 	}

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"syscall"
 
 	"parley/client"
 	"parley/internal/chat"
 	"parley/internal/chat/uplink"
+	"parley/internal/errno"
 	"parley/internal/explain"
 	"parley/internal/rules"
 	"parley/proto"
@@ -58,7 +58,7 @@ func (w *wire) handle(event uplink.Event) {
 	case client.Segment:
 		w.segments++
 		w.record(w.explainer.Receive(e.At, e.From, e.Bytes))
-		if reset := errors.Is(e.Err, syscall.ECONNRESET); reset || errors.Is(e.Err, io.EOF) {
+		if reset := errno.IsReset(e.Err); reset || errors.Is(e.Err, io.EOF) {
 			w.record(w.explainer.End(e.At, e.From, reset))
 		}
 	}

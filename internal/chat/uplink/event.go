@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"syscall"
 	"time"
 	"unicode"
 
 	"parley/client"
+	"parley/internal/errno"
 	"parley/proto"
 )
 
@@ -147,9 +147,9 @@ func diagnose(err error) error {
 		return errors.New("this port does not use TLS")
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("the certificate is not trusted (see --tls-ca): %w", err)
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.IsRefused(err):
 		return errors.New("no server listens there")
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.Is(err, io.EOF), errno.IsReset(err):
 		return errors.New("the server closed the connection")
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"parley/internal/conform/rig"
+	"parley/internal/errno"
 )
 
 // DefaultListen is the address for programs that contain the assignment's address.
@@ -106,7 +107,7 @@ func fillIn(command []string, address *strings.Replacer) []string {
 
 func listen(ctx context.Context, address string) (net.Listener, error) {
 	l, err := rig.Listen(ctx, address)
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if errno.IsInUse(err) {
 		return nil, &inUseError{address, holder(address)}
 	}
 	return l, err
@@ -127,7 +128,7 @@ func (e *inUseError) Error() string {
 	return fmt.Sprintf("%s is already in use by %s; stop it, or choose another address", e.address, e.holder)
 }
 
-func (e *inUseError) Unwrap() error { return syscall.EADDRINUSE }
+func (e *inUseError) Unwrap() error { return syscall.EADDRINUSE } //nolint:forbidigo // errno.IsInUse knows it on all systems
 
 // program is a process with the keys for its menu.
 type program struct {

@@ -7,11 +7,11 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"parley/internal/conform"
 	"parley/internal/conform/rig"
+	"parley/internal/errno"
 )
 
 // Server runs a server program under test.
@@ -60,7 +60,7 @@ func (s *Server) awaitPort(ctx context.Context) error {
 	if err == nil {
 		return rig.Release(l)
 	}
-	if errors.Is(err, syscall.EADDRINUSE) {
+	if errno.IsInUse(err) {
 		return err
 	}
 	return nil // the address belongs to another machine, such as a container
@@ -89,7 +89,7 @@ func listenSoon(ctx context.Context, address string) (net.Listener, error) {
 func NeedsReuse(ctx context.Context, address netip.AddrPort) bool {
 	// Go's listeners always have the option, and its dialers never.
 	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(address)}
-	if _, err := dialer.DialContext(ctx, "tcp", netip.AddrPortFrom(address.Addr(), 0).String()); !errors.Is(err, syscall.EADDRINUSE) {
+	if _, err := dialer.DialContext(ctx, "tcp", netip.AddrPortFrom(address.Addr(), 0).String()); !errno.IsInUse(err) {
 		return false
 	}
 	l, err := listen(ctx, address.String())

@@ -8,8 +8,9 @@ import (
 	"io"
 	"net"
 	"strings"
-	"syscall"
 	"time"
+
+	"parley/internal/errno"
 )
 
 // menuClient is a chat client with the menu of the course's template, with or without a
@@ -284,7 +285,7 @@ func (c *menuClient) disconnect() error {
 func (c *menuClient) hasEnded() bool {
 	_ = c.conn.SetReadDeadline(time.Now().Add(patience))
 	_, err := c.lines.Peek(1)
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+	return errors.Is(err, io.EOF) || errno.IsReset(err)
 }
 
 func (c *menuClient) quit() error {

@@ -6,9 +6,10 @@ import (
 	"io"
 	"net"
 	"strings"
-	"syscall"
 	"time"
 	"unicode/utf8"
+
+	"parley/internal/errno"
 )
 
 // prompt is sent by a flawed server.
@@ -246,7 +247,7 @@ func withUnfinished(l *lines) source {
 func fragile(l *lines) source {
 	return func() (string, error) {
 		line, err := l.next()
-		if errors.Is(err, syscall.ECONNRESET) {
+		if errno.IsReset(err) {
 			return "", errDies
 		}
 		return line, err

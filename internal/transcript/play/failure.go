@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"parley/internal/errno"
 	"parley/internal/transcript"
 )
 
@@ -101,7 +102,7 @@ func (s *stage) describe(err error) string {
 		return "the end of the stream"
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Sprintf("nothing within %v", s.Timeout)
-	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errno.IsReset(err), errors.Is(err, syscall.EPIPE):
 		return "a reset: " + err.Error()
 	}
 	return err.Error()
