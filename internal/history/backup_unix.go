@@ -42,6 +42,9 @@ func ownLike(f *os.File, other string) error {
 // Some file systems count no names at all.
 func isUnlinked(info os.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }
 
+// isSameMapped is [os.SameFile] for a file that SQLite has mapped.
+func isSameMapped(a, b os.FileInfo) bool { return os.SameFile(a, b) }
+
 // shareDisk reports whether two files are in one file system.
 func shareDisk(a, b os.FileInfo) bool {
 	return a.Sys().(*syscall.Stat_t).Dev == b.Sys().(*syscall.Stat_t).Dev

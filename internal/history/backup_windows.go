@@ -11,6 +11,10 @@ func ownLike(*os.File, string) error { return nil }
 // isUnlinked reports false: Windows does not mount single files.
 func isUnlinked(os.FileInfo) bool { return false }
 
+// isSameMapped reports true: nobody can replace a file that SQLite has mapped. [os.SameFile] would
+// open it without sharing, which can fail.
+func isSameMapped(_, _ os.FileInfo) bool { return true }
+
 // shareDisk reports true, because Go does not tell.
 func shareDisk(_, _ os.FileInfo) bool { return true }
 

@@ -103,7 +103,7 @@ func (l *Log) checkShared(w watched) error {
 		return errUnshared
 	case err != nil:
 		return err
-	case !os.SameFile(info, w.file):
+	case !isSameMapped(info, w.file):
 		l.unshared.Store(true)
 		return errUnshared
 	case info.Size() == 0:
