@@ -181,7 +181,7 @@ func lineEnd(t *conform.ServerT) {
 		lines = alice.LineEnd(alice, t.Fence().Command)
 	}
 	bob := t.Dial("bob")
-	awaitMembers(t, 2)
+	awaitMembers(t, alice, bob)
 	alice.Ignore()
 	end := bob.LineEnd
 	if len(lines) > 0 { // answers have their LF, so msg-reaches-others covers a message without one

@@ -123,13 +123,9 @@ func twoAtOnce(t *conform.ServerT) {
 			t.Remark("it ended the connection of %s, which had sent nothing; from step %d on, it must stay open", p.Who, readsFrom)
 		}
 	}
-	// The server's kernel completes a connection by itself, so only that kernel knows the difference.
-	for range t.Attempts("the server to accept bob", t.Timeout()) {
-		if !bob.AwaitsAccept() {
-			return
-		}
+	if !isAccepted(t, bob) {
+		t.Fail(conform.Timeout, "the server to accept bob while alice is connected", "bob's connection still waited for accept() after %v", t.Timeout())
 	}
-	t.Fail(conform.Timeout, "the server to accept bob while alice is connected", "bob's connection still waited for accept() after %v", t.Timeout())
 }
 
 func staysConnected(t *conform.ServerT) {

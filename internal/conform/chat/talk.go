@@ -34,7 +34,7 @@ func room(t *conform.ServerT, who ...string) []*conform.Peer {
 		peers[i] = chatter(t, name)
 	}
 	if t.Step() < answersFrom {
-		awaitMembers(t, len(peers))
+		awaitMembers(t, peers...)
 	}
 	return peers
 }
@@ -63,10 +63,22 @@ func needsLogins(t *conform.ServerT) bool {
 	return t.Overlooks("msg-reaches-others") && t.Learned("msg-reaches-others") == onlyLogins
 }
 
-// awaitMembers gives the server time to add n clients, if no answer can show that. A JVM is slow for
+// awaitMembers gives the server time to accept and add clients, if no answer can show that. A JVM is slow for
 // its first one.
-func awaitMembers(t *conform.ServerT, n int) {
-	t.Pause(4*conform.Silence + time.Duration(n)*conform.Silence/2)
+func awaitMembers(t *conform.ServerT, peers ...*conform.Peer) {
+	isAccepted(t, peers[len(peers)-1]) // if not, the check fails for what it misses
+	t.Pause(4*conform.Silence + time.Duration(len(peers))*conform.Silence/2)
+}
+
+// isAccepted waits until the server has accepted a client, at most for the timeout. The server's kernel
+// completes a connection by itself, so only that kernel knows the difference.
+func isAccepted(t *conform.ServerT, p *conform.Peer) bool {
+	for range t.Attempts("the server to accept "+p.Who, t.Timeout()) {
+		if !p.AwaitsAccept() {
+			return true
+		}
+	}
+	return false
 }
 
 // members connects these clients and logs them in.

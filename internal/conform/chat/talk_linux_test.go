@@ -1,0 +1,51 @@
+package chat_test
+
+import (
+	"io"
+	"net"
+	"testing"
+	"time"
+
+	"parley/internal/conform"
+	"parley/internal/conform/chat"
+)
+
+// slowAccepts returns the address of a proxy that pauses after each accept, as a server may do to look
+// up the name of its client.
+func slowAccepts(t *testing.T, address string) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			server, err := net.Dial("tcp", address)
+			if err != nil {
+				return
+			}
+			go func() { io.Copy(server, client); server.Close() }()
+			go func() { io.Copy(client, server); client.Close() }()
+			time.Sleep(time.Second) //nolint:forbidigo // the server is slow, and the test does not wait here
+		}
+	}()
+	return l.Addr().String()
+}
+
+// At step 14, no answer shows that the server knows a client.
+func TestMessageWaitsForSlowAccepts(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{
+		Address: slowAccepts(t, parley(t, block)), Step: 14, Only: []string{"msg-reaches-others"}, Once: true, Timeout: 10 * time.Second,
+	}
+	checks, err := conform.Select(chat.Checks(), &opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := conform.Run(t.Context(), conform.Server, checks, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	allPassed(t, report)
+}
