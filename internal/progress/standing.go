@@ -29,10 +29,10 @@ type Standing struct {
 	Build   *BuildError          // the program cannot be built
 	Absent  *conform.AbsentError // the server does not listen
 
-	skipped []conform.Result        // of required checks that could not run, by step
-	unmet   *conform.Report         // of the first of them that has met a mistake; see [conform.T.Unmet]
-	warning string                  // the first one; see [conform.T.Warn]
-	passed  map[*conform.Check]bool // in any run
+	skipped []conform.Result // of required checks that could not run, by step
+	unmet   *conform.Report  // of the first of them that has met a mistake; see [conform.T.Unmet]
+	warning string           // the first one; see [conform.T.Warn]
+	passed  map[string]bool  // in any run, by ID: each run has its own copy of a check
 
 	unconfirmed bool // Failure is from a run that has ended early
 }
@@ -62,7 +62,7 @@ func (p *Program) Assess(ctx context.Context, step int) (*Standing, error) {
 
 // assess builds the program and calls check. The program's own mistakes are not errors.
 func (p *Program) assess(ctx context.Context, check func(*Standing) error) (*Standing, error) {
-	s := &Standing{Program: p, Step: 1, passed: make(map[*conform.Check]bool)}
+	s := &Standing{Program: p, Step: 1, passed: make(map[string]bool)}
 	p.say("building")
 	err := p.Build(ctx)
 	if err == nil {
@@ -184,7 +184,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	proven := false // the run has not ended before first was known
 	opts.Progress = func(result conform.Result) {
 		if known[result.Check] = &result; result.Status == conform.Passed {
-			s.passed[result.Check] = true
+			s.passed[result.Check.ID] = true
 		}
 		s.Program.say("step %s, %d of %d checks", course.StepName(opts.Step), len(known), len(checks))
 		for ; first == nil && len(open) > 0 && known[open[0]] != nil; open = open[1:] {
@@ -236,8 +236,8 @@ func (p *Program) basicsFirst(checks []*conform.Check) []*conform.Check {
 // note records a warning, and whether the latest run of a check was skipped.
 func (s *Standing) note(result *conform.Result) {
 	s.warning = cmp.Or(s.warning, conform.Warning(result.Remarks))
-	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check == result.Check })
-	if s.unmet != nil && s.unmet.Results[0].Check == result.Check {
+	s.skipped = slices.DeleteFunc(s.skipped, func(r conform.Result) bool { return r.Check.ID == result.Check.ID })
+	if s.unmet != nil && s.unmet.Results[0].Check.ID == result.Check.ID {
 		s.unmet = nil
 	}
 	if result.Status == conform.Skipped && !result.Excused {

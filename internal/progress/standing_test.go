@@ -93,7 +93,7 @@ func TestSolutions(t *testing.T) {
 		conform.SumClient: {1, []int{1}, 2, map[string]int{"python": 1, "java": 1, "go": 1}},
 		conform.SumServer: {1, []int{1}, 2, map[string]int{"python": 1, "java": 1, "go": 1}},
 		conform.Client:    {9, []int{1, 2, 3, 4, 5, 6, 7, 8, 9}, 7, map[string]int{"python": 6, "java": 2, "go": 22}},
-		conform.Server:    {21, []int{1, 3, 6, 11, 13, 14, 16, 17, 18, 19, 20, 21, 22}, 18, map[string]int{"python": 13, "java": 17, "go": 20}},
+		conform.Server:    {21, []int{1, 3, 6, 11, 13, 14, 16, 17, 18, 19, 20, 21, 22}, 18, map[string]int{"python": 15, "java": 17, "go": 20}},
 	} {
 		for language, sample := range steps.sample {
 			for step := range conform.ExtraStep + 1 {
@@ -110,8 +110,12 @@ func TestSolutions(t *testing.T) {
 					if i, _ := slices.BinarySearch(steps.asksMore, step+1); i < len(steps.asksMore) {
 						want = strings.Replace(fmt.Sprintf("Step %d does not pass yet.", steps.asksMore[i]), "Step 22", "The extra step", 1)
 					}
-					if screen := s.check(part, 0, want); step < steps.secret && secret.MatchString(screen) {
+					screen := s.check(part, 0, want)
+					if step < steps.secret && secret.MatchString(screen) {
 						t.Errorf("a secret command is in:\n%s", screen)
+					}
+					if strings.Contains(screen, "?✓") {
+						t.Errorf("a step before one that passes is in doubt:\n%s", screen)
 					}
 				})
 			}
