@@ -1,6 +1,7 @@
 package session
 
 import (
+	"maps"
 	"weak"
 
 	"parley/internal/hub"
@@ -31,6 +32,7 @@ type Memory struct {
 	// copied has the bytes that all outboxes have copied from an array. A key must not keep
 	// the array alive, because the copies are there to release it.
 	copied map[weak.Pointer[byte]]int
+	alive  int // its length after the last removal of freed arrays
 }
 
 // sharing is an array that counts once, however many entries of outboxes hold it.
@@ -112,26 +114,29 @@ func (m *Memory) unshare(lines []byte) {
 	}
 }
 
-// mayCopy counts a copy of public lines. All copies of an array may have half of its size.
-// For more it reports false: a crowd may hold the same messages, and then sharing is cheaper.
+// Limits for copies of public lines. A crowd may hold the same messages, and then sharing is cheaper.
+const (
+	longestCopy = 1 << 10
+	mostCopied  = hub.SpoolSize / 2 // from one array, by all outboxes together
+)
+
+// mayCopy counts a copy of public lines, or reports false if it would exceed a limit.
 func (m *Memory) mayCopy(lines []byte) bool {
-	most := hub.Holds(lines) / 2
-	if m == nil || len(lines) > most {
-		return len(lines) <= most
+	if m == nil || len(lines) > longestCopy {
+		return len(lines) <= longestCopy
 	}
 	array := weak.Make(arrayOf(lines))
-	copied := m.copied[array] + len(lines)
-	if copied > most {
+	if m.copied[array]+len(lines) > mostCopied {
 		return false
 	}
-	if len(m.copied) == manyArrays {
-		clear(m.copied) // an array that is still in use may be copied again
+	if m.copied[array] += len(lines); len(m.copied) > manyArrays+2*m.alive {
+		maps.DeleteFunc(m.copied, func(array weak.Pointer[byte], _ int) bool { return array.Value() == nil })
+		m.alive = len(m.copied)
 	}
-	m.copied[array] = copied
 	return true
 }
 
-// manyArrays is the most arrays whose copies are remembered. They have 64 MiB of messages.
+// manyArrays is the number of counts from which those of freed arrays are worth removing.
 const manyArrays = 1 << 10
 
 // leastAnswer is the size to which an answer of the history may always grow. The kernel takes that

@@ -253,20 +253,16 @@ func TestSyncReleasesSharedArrays(t *testing.T) {
 	}
 }
 
-// Others have made all copies that are allowed, and peers leave. Each array that they hold counts
-// once for all of them, until its last message is sent.
+// Peers that leave with long messages get no copies. Each array that they hold counts once for all of
+// them, until its last message is sent.
 //
 // Rules: P-74
 func TestLeaverCountsItsArrays(t *testing.T) {
 	var o, other outbox
 	var spools [2]hub.Spool
 	const each, array = 5, hub.SpoolSize + sharingSize
-	line := make([]byte, 1000)
+	line := make([]byte, longestCopy+1)
 	l := &Limits{Memory: NewMemory(1<<20, func() {})}
-	for i := range spools {
-		for l.Memory.mayCopy(spools[i].Store(line)) {
-		}
-	}
 	o.push(entry{bytes: make([]byte, backlog)}, l)
 	other.push(entry{bytes: make([]byte, backlog)}, l)
 	for i := range 2 * each {
@@ -389,9 +385,6 @@ func TestRecordsOfSharedArraysCount(t *testing.T) {
 	runtime.KeepAlive(lines)
 }
 
-// mostCopied is how much of one array all outboxes may copy.
-const mostCopied = hub.SpoolSize / 2
-
 // A crowd is behind by the same messages, with answers between them. Its members send sync after each
 // message, or after the last one. Those with stamps hear from another spool.
 //
@@ -424,6 +417,27 @@ func TestCopiesDoNotAddUp(t *testing.T) {
 	}
 }
 
+// A crowd holds many arrays. No count may be forgotten while one member after the other sends sync.
+//
+// Rules: P-74
+func TestCopiesOfManyArrays(t *testing.T) {
+	const arrays, size = manyArrays + 1, 1000
+	m, crowd := NewMemory(1<<30, nil), make([]outbox, 40)
+	for range arrays {
+		message := new(hub.Spool).Store(make([]byte, size))
+		for i := range crowd {
+			crowd[i].deliver(message, 0, m)
+		}
+	}
+	for i := range crowd {
+		o := &crowd[i]
+		o.hearNoMore(m)
+		if copied := o.held - o.queue.size(); (copied > 0) != (i < mostCopied/size) {
+			t.Fatalf("member %d has copied %d bytes", i, copied)
+		}
+	}
+}
+
 // One reader that is behind gets a short message from each array.
 //
 // Rules: P-74
@@ -436,11 +450,14 @@ func TestShortMessagesHoldNoArrays(t *testing.T) {
 	if runtime.GC(); array.Value() != nil {
 		t.Error("the first array is alive")
 	}
-	for range 2 * manyArrays {
+	for i := range 2 * manyArrays {
+		if i%(manyArrays/4) == 0 {
+			runtime.GC()
+		}
 		o.deliver(new(hub.Spool).Store(make([]byte, 500)), 0, m)
 		o.hearNoMore(m)
 	}
-	if m.Held() != 0 || len(m.copied) > manyArrays {
+	if m.Held() != 0 || len(m.copied) >= 2*manyArrays {
 		t.Errorf("%d bytes count for arrays, and %d are remembered", m.Held(), len(m.copied))
 	}
 }
