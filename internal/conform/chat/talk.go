@@ -66,7 +66,11 @@ func needsLogins(t *conform.ServerT) bool {
 // awaitMembers gives the server time to accept and add clients, if no answer can show that. A JVM is slow for
 // its first one.
 func awaitMembers(t *conform.ServerT, peers ...*conform.Peer) {
-	isAccepted(t, peers[len(peers)-1]) // if not, the check fails for what it misses
+	for _, p := range peers {
+		if !isAccepted(t, p) {
+			break // the check fails for what it misses
+		}
+	}
 	t.Pause(4*conform.Silence + time.Duration(len(peers))*conform.Silence/2)
 }
 
