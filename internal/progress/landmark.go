@@ -103,17 +103,16 @@ func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]*conform
 // answer begins a reply that a server learns only after it has lost its echo.
 var answer = regexp.MustCompile(`^(msgok|msgerr|cmderr)\b`)
 
-// pastTheEcho returns the step that replaces the echo, if the server has sent an answer in place
-// of one. Otherwise it returns 0. A slow server gets there, because it misses all landmarks.
+// pastTheEcho returns the step that replaces the echo, if the server's first reply is an answer
+// and no echo. Otherwise it returns 0. A slow server gets there, because it misses all landmarks.
 func (s *Standing) pastTheEcho() int {
 	if s.Failure == nil || len(s.Failure.Results) == 0 || s.Failure.Results[0].Check.ID != "echo" {
 		return 0
 	}
 	failed, steps := &s.Failure.Results[0], s.Program.Steps()
+	first := slices.IndexFunc(failed.Events, func(e record.Event) bool { return e.Kind == record.Received })
 	next := slices.IndexFunc(steps, func(step int) bool { return s.Program.replaces(failed.Check.Step, step) })
-	if next < 0 || !slices.ContainsFunc(failed.Events, func(e record.Event) bool {
-		return e.Kind == record.Received && answer.MatchString(e.Data)
-	}) {
+	if first < 0 || next < 0 || !answer.MatchString(failed.Events[first].Data) {
 		return 0
 	}
 	return steps[next]

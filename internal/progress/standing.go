@@ -183,7 +183,7 @@ func (s *Standing) firstFailure(ctx context.Context, checks []*conform.Check, op
 	var first []conform.Result
 	proven := false // the run has not ended before first was known
 	opts.Progress = func(result conform.Result) {
-		if known[result.Check] = &result; result.Status == conform.Passed {
+		if known[result.Check] = &result; result.Status == conform.Passed || result.Status == conform.Remark {
 			s.passed[result.Check.ID] = true
 		}
 		s.Program.say("step %s, %d of %d checks", course.StepName(opts.Step), len(known), len(checks))

@@ -142,7 +142,7 @@ func TestEchoIsNotAskedForAgain(t *testing.T) {
 
 // A server that is too slow for a quick run must not get the task to send an echo again.
 func TestSlowServerIsPastTheEcho(t *testing.T) {
-	const greeting, pause = `print("A client has connected from", address)`, "import time; time.sleep(0 if 'warm' in globals() else 2); warm = True"
+	const greeting, pause = `print("A client has connected from", address)`, "import time; time.sleep(0 if 'warm' in globals() else 3); warm = True"
 	t.Parallel()
 	s := newStudent(t, "python")
 	s.solve(conform.Server, 16, greeting, pause)
@@ -152,6 +152,16 @@ func TestSlowServerIsPastTheEcho(t *testing.T) {
 	s.Out, s.Terminal = screen, true
 	if s.Assess(ctx, conform.Server, 0); ctx.Err() == nil {
 		t.Errorf("the checks have not reached step 14: %q", screen)
+	}
+}
+
+// A student has read ahead, and sends an answer after the echo.
+func TestAnswerAfterTheEcho(t *testing.T) {
+	t.Parallel()
+	s := newStudent(t, "python")
+	s.solve(conform.Server, 11, "self.send(line)", `self.send(line); import time; time.sleep(0.01); self.send("msgok 1")`)
+	if screen := s.check(conform.Server, 0); strings.Contains(screen, "Step 14") {
+		t.Errorf("the screen has:\n%s", screen)
 	}
 }
 
