@@ -272,9 +272,8 @@ func (l *Log) settle(group []*batch, erasures int64, err error) {
 		l.queued -= b.cost()
 		l.settled += int64(b.cost())
 	}
-	if l.queue = l.queue[len(group):]; len(l.queue) == 0 {
-		l.queue = nil // or its array would hold lines that are on disk
-	}
+	// The old array holds lines that are on disk. A search may still read it, so it must not change.
+	l.queue = slices.Clone(l.queue[len(group):])
 	l.note(err)
 	if err == nil && erasures < l.erasures {
 		l.memory.forget() // some of the group may have been erased since
