@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -98,4 +99,28 @@ func TestManyMissed(t *testing.T) {
 		tb.click("#latest")
 		tb.wait(`document.title === "parley"`)
 	}
+}
+
+// TestRefusedBeforeALongOutage misses more messages than the page asks for. Refused ones then stand
+// before all history. If the log held on to them, it would load older messages without end.
+func TestRefusedBeforeALongOutage(t *testing.T) {
+	s := serve(t, "--spam-rate", "0", "--history", filepath.Join(t.TempDir(), "said.db"))
+	c, n := s.dial(), s.proxy()
+	c.lines(0, 30)
+	tb := s.open(1280, 640)
+	tb.waitText("line 29")
+	tb.run(`{ const { send } = WebSocket.prototype
+		WebSocket.prototype.send = function (line) { send.call(this, line.startsWith("msg ") ? "refuse" : line) } }`)
+	for i := range 2 {
+		tb.send("in vain")
+		tb.wait(fmt.Sprintf(`document.querySelectorAll("#log button").length === %d`, 2*(i+1)))
+	}
+	n.block(true)
+	n.disconnect()
+	tb.wait(`document.body.dataset.state !== "anonymous"`)
+	c.request(strings.Join(count("msg missed", 5300), "\n")+"\nhelp", "supported")
+	n.block(false)
+	tb.run(`dispatchEvent(new Event("online"))`)
+	tb.waitText("missed 5299")
+	tb.wait(`document.querySelector("#log").scrollTop > 600`)
 }

@@ -172,7 +172,10 @@ export class LogView {
     if (!c || this.#box.clientHeight === 0) return;
     const [first] = this.#drawn.keys();
     if (c.messages[this.#start(c, this.#position?.message)] !== first) this.#chat.onchange();
-    else if (this.#box.scrollTop < nearTop && !c.complete) this.#session.loadOlder();
+    else if (this.#box.scrollTop < nearTop && !c.complete) {
+      this.#savePosition(); // a refused message may have come to stand before all history
+      this.#session.loadOlder();
+    }
   }
 
   /**
