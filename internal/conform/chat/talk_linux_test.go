@@ -39,13 +39,5 @@ func TestMessageWaitsForSlowAccepts(t *testing.T) {
 	opts := conform.Options{
 		Address: slowAccepts(t, parley(t, block)), Step: 14, Only: []string{"msg-reaches-others"}, Once: true, Timeout: 10 * time.Second,
 	}
-	checks, err := conform.Select(chat.Checks(), &opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	report, err := conform.Run(t.Context(), conform.Server, checks, opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	allPassed(t, report)
+	allPassed(t, run(t, chat.Checks(), opts))
 }
