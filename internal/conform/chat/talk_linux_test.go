@@ -27,17 +27,18 @@ func slowAccepts(t *testing.T, address string) string {
 			}
 			go func() { io.Copy(server, client); server.Close() }()
 			go func() { io.Copy(client, server); client.Close() }()
-			time.Sleep(time.Second) //nolint:forbidigo // the server is slow, and the test does not wait here
+			time.Sleep(2 * time.Second) //nolint:forbidigo // the server is slow, and the test does not wait here
 		}
 	}()
 	return l.Addr().String()
 }
 
-// At step 14, no answer shows that the server knows a client.
+// At steps 14 and 15, no answer shows that the server knows a client. The ten clients of
+// others-go-on together wait for longer than two timeouts.
 func TestMessageWaitsForSlowAccepts(t *testing.T) {
 	t.Parallel()
 	opts := conform.Options{
-		Address: slowAccepts(t, parley(t, block)), Step: 14, Only: []string{"msg-reaches-others"}, Once: true, Timeout: 10 * time.Second,
+		Address: slowAccepts(t, parley(t, block)), Step: 15, Only: []string{"msg-reaches-others", "others-go-on"}, Once: true, Timeout: 6 * time.Second,
 	}
 	allPassed(t, run(t, chat.Checks(), opts))
 }
