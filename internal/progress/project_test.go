@@ -66,6 +66,22 @@ func TestUnfinishedCheckShowsWhatIsKnown(t *testing.T) {
 	}
 }
 
+func TestCheckWithARemarkCountsAsPassed(t *testing.T) {
+	t.Parallel()
+	checks, err := conform.Select(catalog.For(conform.SumServer), &conform.Options{Step: 1})
+	must(t, err)
+	s := newStudent(t, "python")
+	s.solve(conform.SumServer, 1, `not line.endswith(b"\n") or `, "") // it answers a request without a line end
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	screen := &impatient{pattern: regexp.MustCompile(fmt.Sprintf("step 1, %d of", len(checks))), interrupt: interrupt}
+	s.Out, s.Terminal = screen, true
+	_, err = s.Check(ctx, []conform.Target{conform.SumServer}, 1)
+	if want := fmt.Sprintf("passed so far: %d.", len(checks)); err == nil || !strings.Contains(screen.String(), want) {
+		t.Errorf("%v, and the screen has %q, want %q", err, screen, want)
+	}
+}
+
 // solveOnce saves a server with a mistake. It hangs at its second start, so the time limit comes
 // before the failure is confirmed. On a busy machine, any run may meet that limit. So call it only
 // after the runs that must finish.
