@@ -64,14 +64,17 @@ func needsLogins(t *conform.ServerT) bool {
 }
 
 // awaitMembers gives the server time to accept and add clients, if no answer can show that. A JVM is slow for
-// its first one.
+// its first one. A server that pauses between two accepts may need as long to add the last client.
 func awaitMembers(t *conform.ServerT, peers ...*conform.Peer) {
+	var gap time.Duration
 	for _, p := range peers {
+		began := t.Clock()
 		if !isAccepted(t, p) {
 			break // the check fails for what it misses
 		}
+		gap = t.Clock() - began
 	}
-	t.Pause(4*conform.Silence + time.Duration(len(peers))*conform.Silence/2)
+	t.Pause(max(4*conform.Silence, t.Timeout()/5) + max(gap, time.Duration(len(peers))*conform.Silence/2))
 }
 
 // isAccepted waits until the server has accepted a client, at most for the timeout. The server's kernel

@@ -10,8 +10,8 @@ import (
 	"parley/internal/conform/chat"
 )
 
-// slowAccepts returns the address of a proxy that pauses after each accept, as a server may do to look
-// up the name of its client.
+// slowAccepts returns the address of a proxy that pauses between an accept and serving that client, as
+// a server may do to look up the client's name.
 func slowAccepts(t *testing.T, address string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -21,13 +21,13 @@ func slowAccepts(t *testing.T, address string) string {
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			time.Sleep(2 * time.Second) //nolint:forbidigo // the server is slow, and the test does not wait here
 			server, err := net.Dial("tcp", address)
 			if err != nil {
 				return
 			}
 			go func() { io.Copy(server, client); server.Close() }()
 			go func() { io.Copy(client, server); client.Close() }()
-			time.Sleep(2 * time.Second) //nolint:forbidigo // the server is slow, and the test does not wait here
 		}
 	}()
 	return l.Addr().String()
