@@ -25,6 +25,8 @@ var landmarks = []string{
 
 func isLandmark(c *conform.Check) bool { return slices.Contains(landmarks, c.ID) }
 
+func isForwarding(c *conform.Check) bool { return c.ID == "msg-reaches-others" }
+
 // isUnseen reports whether a step changes nothing that a peer can prove.
 func (p *Program) isUnseen(step int) bool {
 	return p.Part == conform.Server && slices.Contains([]int{2, 4, 5, 6, 7, 8, 9, 10, 12}, step)
@@ -61,7 +63,7 @@ func (s *Standing) locate(ctx context.Context, reached int) (int, error) {
 // forwards reports whether alice's message has reached another client, in whatever form. A mistake
 // in every line fails all landmarks, but such a server is past the echo.
 func forwards(run *conform.Report) bool {
-	if run == nil || run.Results[0].Check.ID != "msg-reaches-others" {
+	if run == nil || !isForwarding(run.Results[0].Check) {
 		return false
 	}
 	result := &run.Results[0]
@@ -88,10 +90,8 @@ func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]*conform
 	}
 	for i, c := range marks {
 		all.Go(func() (err error) {
-			if runs[i], err = p.run(ctx, marks[i:i+1], glance(c.Step)); err != nil {
-				return err
-			}
-			return whyBroken(runs[i]) // such a run says nothing about the step
+			runs[i], err = p.look(ctx, c, glance(c.Step))
+			return err
 		})
 		if c.Step == 1 && (all.Wait() != nil || !isRight(runs[i])) {
 			break
@@ -100,22 +100,45 @@ func (p *Program) probe(ctx context.Context, marks []*conform.Check) ([]*conform
 	return runs, all.Wait()
 }
 
-// answer begins a reply that a server learns only after it has lost its echo.
-var answer = regexp.MustCompile(`^(msgok|msgerr|cmderr)\b`)
+// look runs one landmark. A run that ends early says nothing about the step, so that is an error.
+func (p *Program) look(ctx context.Context, mark *conform.Check, opts conform.Options) (*conform.Report, error) {
+	run, err := p.run(ctx, []*conform.Check{mark}, opts)
+	if err != nil {
+		return nil, err
+	}
+	return run, whyBroken(run)
+}
 
-// pastTheEcho returns the step that replaces the echo, if the server's first reply is an answer
-// and no echo. Otherwise it returns 0. A slow server gets there, because it misses all landmarks.
-func (s *Standing) pastTheEcho() int {
+// answer begins a reply that a server learns only after it has lost its echo.
+var answer = regexp.MustCompile(`(?m)^(msgok|msgerr|cmderr)\b`)
+
+// pastTheEcho returns the step that replaces the echo, if the failed echo shows a later server.
+// Otherwise it returns 0. A slow server gets there, because it misses all landmarks. An answer
+// is proof, unless the text has come back too. Then only a patient run can tell.
+func (s *Standing) pastTheEcho(ctx context.Context) (int, error) {
 	if s.Failure == nil || len(s.Failure.Results) == 0 || s.Failure.Results[0].Check.ID != "echo" {
-		return 0
+		return 0, nil
 	}
-	failed, steps := &s.Failure.Results[0], s.Program.Steps()
-	first := slices.IndexFunc(failed.Events, func(e record.Event) bool { return e.Kind == record.Received })
-	next := slices.IndexFunc(steps, func(step int) bool { return s.Program.replaces(failed.Check.Step, step) })
-	if first < 0 || next < 0 || !answer.MatchString(failed.Events[first].Data) {
-		return 0
+	p, failed := s.Program, &s.Failure.Results[0]
+	var replies string
+	for _, e := range failed.Events {
+		if e.Kind == record.Received {
+			replies += e.Data
+		}
 	}
-	return steps[next]
+	steps := p.Steps()
+	next := slices.IndexFunc(steps, func(step int) bool { return p.replaces(failed.Check.Step, step) })
+	if next < 0 || !answer.MatchString(replies) {
+		return 0, nil
+	}
+	if strings.Contains(replies, failed.Token) {
+		all := catalog.For(p.Part)
+		mark := all[slices.IndexFunc(all, isForwarding)]
+		if run, err := p.look(ctx, mark, conform.Options{Step: mark.Step, Once: true}); !forwards(run) {
+			return 0, err
+		}
+	}
+	return steps[next], nil
 }
 
 // isRight reports whether all checks of a run have passed.

@@ -90,9 +90,9 @@ func (s *Standing) find(ctx context.Context, reached int, climbed func()) error 
 		return err
 	}
 	passed, err := s.climbFrom(ctx, first)
-	if later := s.pastTheEcho(); later != 0 {
+	if later, doubt := s.pastTheEcho(ctx); later != 0 || doubt != nil { // the failed echo may be no mistake
 		s.Failure, s.skipped, s.unmet, first = nil, nil, nil, later
-		if err == nil {
+		if err = cmp.Or(err, doubt); err == nil {
 			passed, err = s.climbFrom(ctx, first)
 		}
 	}

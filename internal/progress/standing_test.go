@@ -144,14 +144,22 @@ func TestEchoIsNotAskedForAgain(t *testing.T) {
 func TestSlowServerIsPastTheEcho(t *testing.T) {
 	const greeting, pause = `print("A client has connected from", address)`, "import time; time.sleep(0 if 'warm' in globals() else 3); warm = True"
 	t.Parallel()
-	s := newStudent(t, "python")
-	s.solve(conform.Server, 16, greeting, pause)
-	ctx, interrupt := context.WithCancel(t.Context())
-	defer interrupt()
-	screen := &impatient{pattern: regexp.MustCompile(`step 14, `), interrupt: interrupt}
-	s.Out, s.Terminal = screen, true
-	if s.Assess(ctx, conform.Server, 0); ctx.Err() == nil {
-		t.Errorf("the checks have not reached step 14: %q", screen)
+	for name, mistakes := range map[string][]string{
+		"correct":                    nil,
+		"returns a message to alice": {" if handler is not self", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newStudent(t, "python")
+			s.solve(conform.Server, 16, append(mistakes, greeting, pause)...)
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			screen := &impatient{pattern: regexp.MustCompile(`step 14, `), interrupt: interrupt}
+			s.Out, s.Terminal = screen, true
+			if s.Assess(ctx, conform.Server, 0); ctx.Err() == nil {
+				t.Errorf("the checks have not reached step 14: %q", screen)
+			}
+		})
 	}
 }
 
