@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,6 +84,7 @@ type Log struct {
 	// The lock of History guards what follows.
 	queue    []*batch      // batches that wait for the disk
 	progress chan struct{} // closed when the queue gets shorter
+	moved    time.Time     // when that last happened
 	queued   int           // bytes in the queue, with what the batches cost
 	unmerged int64         // such bytes since the index last had nothing to merge
 	settled  int64         // such bytes that have ever left the queue
@@ -276,8 +278,8 @@ func (l *Log) forgetErased(ctx context.Context) error {
 	return err
 }
 
-// settleTime is how long a search waits for the disk. Once a message has waited twice as long, no
-// search waits. A client that has closed would stay a member during all its searches (P-11).
+// settleTime is how long the queue may stand still before no search waits for it. A client that
+// has closed would stay a member during all its searches (P-11).
 const settleTime = 250 * time.Millisecond
 
 // Search answers search from the messages up to newest (P-84). The caller has a
@@ -287,47 +289,59 @@ func (l *Log) Search(ctx context.Context, words []byte, newest int64, done func(
 		return l.History.Search(ctx, words, newest, done)
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
-		queue, stored := l.await(ctx, newest)
+		if _, _, err := l.await(ctx, newest); err != nil { // first, so that a wait does not make the search a slow one
+			return nil, err
+		}
 		if err := l.file.askDisk(ctx); err != nil {
 			return nil, err
 		}
-		var waiting, older []Message
+		var found []Message
 		err := l.turns.quickOrSlow(ctx, done, func(ctx context.Context) (err error) {
-			if waiting, err = searchQueue(ctx, queue, string(words), newest, l.opts.ranked); err == nil {
-				err = l.file.askDisk(ctx) // again: seconds may have passed
-			}
-			if err == nil {
-				older, err = l.file.search(ctx, string(words), stored, l.opts.ranked)
-			}
+			found, err = l.search(ctx, string(words), newest)
 			return err
 		})
 		if err != nil {
 			return nil, err
 		}
-		found := fit(append(waiting, older...), proto.MaxFound, proto.MaxBlock)
 		return appendMessages(proto.AppendSearch(nil, len(found)), found), nil
 	})
 }
 
-// await waits for a moment until all messages up to newest are on disk. If the disk is
-// stuck, it returns the queue, and the newest ID before it.
-func (l *Log) await(ctx context.Context, newest int64) (queue []*batch, stored int64) {
-	ctx, cancel := context.WithTimeout(ctx, settleTime)
-	defer cancel()
-	if l.overdue(2*settleTime) > 0 {
-		cancel()
+// search looks in the file, and in the queue if that is stuck.
+func (l *Log) search(ctx context.Context, words string, newest int64) ([]Message, error) {
+	stuck, stored, err := l.await(ctx, newest)
+	if err != nil {
+		return nil, err
 	}
+	waiting, err := searchQueue(ctx, stuck, words, newest, l.opts.ranked)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.file.askDisk(ctx); err != nil { // again: seconds may have passed
+		return nil, err
+	}
+	older, err := l.file.search(ctx, words, stored, l.opts.ranked)
+	return fit(append(waiting, older...), proto.MaxFound, proto.MaxBlock), err
+}
+
+// await waits until all messages up to newest are on disk. If the disk is stuck, it returns their
+// batches that still wait, and the newest ID before those. It does not return a queue that moves:
+// a search of it repeats the writer's work, and many would keep the writer from ever catching up.
+func (l *Log) await(ctx context.Context, newest int64) (stuck []*batch, stored int64, _ error) {
 	for {
 		l.mu.Lock()
-		queue, progress := l.queue, l.progress
+		queue, progress, moved := l.queue, l.progress, l.moved
 		l.mu.Unlock()
-		if len(queue) == 0 || queue[0].first > newest {
-			return nil, newest
+		queue = queue[:sort.Search(len(queue), func(i int) bool { return queue[i].first > newest })]
+		if len(queue) == 0 {
+			return nil, newest, nil
 		}
 		select {
 		case <-progress:
+		case <-time.After(settleTime - min(time.Since(moved), time.Since(queue[0].since))):
+			return queue, queue[0].first - 1, nil
 		case <-ctx.Done():
-			return queue, queue[0].first - 1
+			return nil, 0, errCostly
 		}
 	}
 }

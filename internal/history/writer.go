@@ -279,7 +279,7 @@ func (l *Log) settle(group []*batch, erasures int64, err error) {
 		l.memory.forget() // some of the group may have been erased since
 	}
 	close(l.progress)
-	l.progress = make(chan struct{})
+	l.progress, l.moved = make(chan struct{}), time.Now()
 }
 
 // lasting are the failures that end only when an operator acts.
