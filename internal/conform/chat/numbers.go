@@ -28,10 +28,10 @@ var numbers = []*conform.Check{
 		TestServer: givenNameFree,
 	},
 	{
-		ID: "msg-count-after-close", Rule: proto.P11, Also: []proto.Rule{proto.P50}, Phase: conform.Alone, Step: conform.ExtraStep, Strict: true,
-		Title:      "One second after a connection has closed, `msgok N` no longer counts it",
+		ID: "msg-count-after-close", Rule: proto.P11, Also: []proto.Rule{proto.P50}, Phase: conform.Last, Step: conform.ExtraStep, Strict: true,
+		Title:      "One second after a connection has closed or was reset, `msgok N` no longer counts it",
 		Hint:       "Use one collection for the list of users and for the recipients. Do not wait for a failed write to remove a client.",
-		Needs:      []string{"msg-count-without-sender", "users-gone-after-close"},
+		Needs:      []string{"msg-count-without-sender", "users-gone-after-close", "users-gone-after-reset"},
 		TestServer: msgCountAfterClose,
 	},
 	{

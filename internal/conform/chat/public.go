@@ -374,11 +374,15 @@ func othersListed(t *conform.ServerT, p *conform.Peer) int {
 	return len(names)
 }
 
-// msgCountAfterClose sends only one message after the close. A failed write could hide the mistake from a second one.
+// msgCountAfterClose lets clients with and without a login close and reset. It then sends only one message. A failed
+// write could hide the mistake from a second one.
 func msgCountAfterClose(t *conform.ServerT) {
 	alice := member(t, "alice")
 	late := t.InTime(func(attempt int) string {
 		member(t, fmt.Sprint("bob", attempt)).Close()
+		member(t, fmt.Sprint("carol", attempt)).Reset()
+		t.Connect(fmt.Sprint("dave", attempt)).Close()
+		t.Connect(fmt.Sprint("erin", attempt)).Reset()
 		t.Let(afterLeaving(t))
 		if n, others := countOf(t, alice), othersListed(t, alice); n > others {
 			return fmt.Sprintf("alice got `msgok %d`, but the answer to `users` has %d other clients", n, others)
@@ -386,7 +390,7 @@ func msgCountAfterClose(t *conform.ServerT) {
 		return ""
 	})
 	if late != "" {
-		t.Fail(conform.WrongLine, fmt.Sprintf("`msgok N` not to count bob %v after he has disconnected", afterLeaving(t)), "%s", late)
+		t.Fail(conform.WrongLine, fmt.Sprintf("`msgok N` not to count clients %v after they have disconnected", afterLeaving(t)), "%s", late)
 	}
 }
 

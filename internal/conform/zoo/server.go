@@ -266,7 +266,7 @@ func (c *chat) leave(m *member) {
 	if c.has("silent-names-stay-taken") && !m.spoke {
 		c.memory.taken[m.name] = true
 	}
-	if c.has("counts-the-departed") {
+	if c.has("counts-the-departed") || c.has("counts-departed-guests") && !m.authorized {
 		for _, other := range c.members {
 			other.departure = time.Now()
 		}

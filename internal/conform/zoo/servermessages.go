@@ -22,7 +22,7 @@ func (c *chat) msg(m *member, text string) string {
 	switch {
 	case c.has("forgets-msgok"):
 		return silence
-	case c.has("counts-the-sender"), c.has("counts-the-departed") && time.Since(m.departure) < late:
+	case c.has("counts-the-sender"), time.Since(m.departure) < late:
 		reached++
 	case c.has("counts-the-authorized"):
 		reached = 0
