@@ -278,25 +278,31 @@ func (l *Log) forgetErased(ctx context.Context) error {
 	return err
 }
 
-// settleTime is how long the queue may stand still before no search waits for it. A client that
-// has closed would stay a member during all its searches (P-11).
-const settleTime = 250 * time.Millisecond
+const (
+	// settleTime is how long the queue may stand still before no search waits for it. A client that
+	// has closed would stay a member during all its searches (P-11).
+	settleTime = 250 * time.Millisecond
+	// commitTime is how long a search waits for the writer without giving up its turn.
+	commitTime = 10 * groupTime
+)
 
 // Search answers search from the messages up to newest (P-84). The caller has a
-// [History.Turn], which a slow search ends early with done. The error is that of the file, or of ctx.
+// [History.Turn], which Search may end early with done. The error is that of the file, or of ctx.
 func (l *Log) Search(ctx context.Context, words []byte, newest int64, done func()) ([]byte, error) {
 	if l.file == nil {
 		return l.History.Search(ctx, words, newest, done)
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
-		if _, _, err := l.await(ctx, newest); err != nil { // first, so that a wait does not make the search a slow one
-			return nil, err
+		done, err := l.awaitAside(ctx, newest, done)
+		if err != nil {
+			return nil, errCostly
 		}
+		defer done()
 		if err := l.file.askDisk(ctx); err != nil {
 			return nil, err
 		}
 		var found []Message
-		err := l.turns.quickOrSlow(ctx, done, func(ctx context.Context) (err error) {
+		err = l.turns.quickOrSlow(ctx, done, func(ctx context.Context) (err error) {
 			found, err = l.search(ctx, string(words), newest)
 			return err
 		})
@@ -322,6 +328,21 @@ func (l *Log) search(ctx context.Context, words string, newest int64) ([]Message
 	}
 	older, err := l.file.search(ctx, words, stored, l.opts.ranked)
 	return fit(append(waiting, older...), proto.MaxFound, proto.MaxBlock), err
+}
+
+// awaitAside is await for the holder of a turn, and returns the turn that it has afterwards. During a long
+// wait it has none, because other searches and [Log.tendLog] would wait behind it.
+func (l *Log) awaitAside(ctx context.Context, newest int64, done func()) (func(), error) {
+	brief, cancel := context.WithTimeout(ctx, commitTime)
+	defer cancel()
+	if _, _, err := l.await(brief, newest); err == nil {
+		return done, nil
+	}
+	done()
+	if _, _, err := l.await(ctx, newest); err != nil {
+		return nil, err
+	}
+	return l.Turn(ctx, proto.Search)
 }
 
 // await waits until all messages up to newest are on disk. If the disk is stuck, it returns their

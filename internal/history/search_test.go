@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"parley/internal/history"
+	"parley/proto"
 )
 
 // Of words that are common the newest come first; a search that is called off ends.
@@ -129,5 +130,44 @@ func TestSearchForALongWord(t *testing.T) {
 				t.Errorf("%.4q: %q, %v", query, head, err)
 			}
 		}
+	})
+}
+
+// Other searches and the checkpoint need the turn of a search that waits for the writer.
+//
+// Rules: X-10
+func TestWaitingSearchGivesUpItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := newFile(t)
+		m := open(t, history.Options{File: file}.WithRetry(10*time.Millisecond))
+		unlock := lockFile(t, file)
+		m.say("word")
+		done, err := m.h.Turn(t.Context(), proto.Search)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer := make(chan []byte)
+		go func() {
+			defer done()
+			found, _ := m.h.Search(t.Context(), []byte("word"), m.h.Newest(), done)
+			answer <- found
+		}()
+		began := time.Now()
+		release := m.h.AllTurns()
+		if took := time.Since(began); took > 100*time.Millisecond {
+			t.Errorf("the turn is free after %v", took)
+		}
+		unlock()
+		synctest.Sleep(time.Second)
+		select {
+		case found := <-answer:
+			t.Fatalf("the search has run without a turn: %q", found)
+		default:
+			release()
+		}
+		if found := <-answer; string(found) != "search 1\n"+m.all[0].line {
+			t.Errorf("the answer is %q", found)
+		}
+		m.h.AllTurns()() // the second turn has ended too
 	})
 }
