@@ -3,6 +3,7 @@ package conform_test
 import (
 	"fmt"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -76,5 +77,19 @@ func TestChecksWaitForTheFirstAccept(t *testing.T) {
 	})).Results[0]
 	if result.Status != conform.Passed {
 		t.Error(result.Status, result.Message)
+	}
+}
+
+// The check's hint is about the missing line, which a server without threads has never had a chance to send.
+func TestMissingLineNamesAMissingAccept(t *testing.T) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	opts := conform.Options{Address: ln.Addr().String(), Timeout: conform.Gap, Once: true}
+	result := runWith(t.Context(), t, opts, check("line", func(t *conform.ServerT) { t.Dial("bob").ExpectLine("hello") })).Results[0]
+	if result.Kind != conform.Timeout || !strings.Contains(result.Message, "has not accepted") {
+		t.Error(result.Kind, result.Message)
 	}
 }
