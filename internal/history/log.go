@@ -346,8 +346,8 @@ func (l *Log) awaitAside(ctx context.Context, newest int64, done func()) (func()
 }
 
 // await waits until all messages up to newest are on disk. If the disk is stuck, it returns their
-// batches that still wait, and the newest ID before those. It does not return a queue that moves:
-// a search of it repeats the writer's work, and many would keep the writer from ever catching up.
+// batches that still wait, and the newest ID before those. It does not return a queue that moves.
+// A search of that repeats the writer's work, and many would keep the writer from ever catching up.
 func (l *Log) await(ctx context.Context, newest int64) (stuck []*batch, stored int64, _ error) {
 	for {
 		l.mu.Lock()

@@ -10,8 +10,8 @@ import (
 	"parley/internal/conform/chat"
 )
 
-// slowAccepts returns the address of a proxy that pauses between an accept and serving that client, as
-// a server may do to look up the client's name.
+// slowAccepts returns the address of a proxy that pauses between an accept and serving that client.
+// A server may do that to look up the client's name.
 func slowAccepts(t *testing.T, address string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
