@@ -120,18 +120,18 @@ func (s *Standing) pastTheEcho(ctx context.Context) (int, error) {
 		return 0, nil
 	}
 	p, failed := s.Program, &s.Failure.Results[0]
-	var replies string
+	var replies strings.Builder
 	for _, e := range failed.Events {
 		if e.Kind == record.Received {
-			replies += e.Data
+			replies.WriteString(e.Data)
 		}
 	}
 	steps := p.Steps()
 	next := slices.IndexFunc(steps, func(step int) bool { return p.replaces(failed.Check.Step, step) })
-	if next < 0 || !answer.MatchString(replies) {
+	if next < 0 || !answer.MatchString(replies.String()) {
 		return 0, nil
 	}
-	if strings.Contains(replies, failed.Token) {
+	if strings.Contains(replies.String(), failed.Token) {
 		all := catalog.For(p.Part)
 		mark := all[slices.IndexFunc(all, isForwarding)]
 		if run, err := p.look(ctx, mark, conform.Options{Step: mark.Step, Once: true}); !forwards(run) {
