@@ -109,12 +109,12 @@ func (p *Program) look(ctx context.Context, mark *conform.Check, opts conform.Op
 	return run, whyBroken(run)
 }
 
-// answer begins a reply that a server learns only after it has lost its echo.
-var answer = regexp.MustCompile(`(?m)^(msgok|msgerr|cmderr)\b`)
+// answer is a reply that a server learns only after it has lost its echo.
+var answer = regexp.MustCompile(`(?m)^(msgok|msgerr|cmderr)\b.*`)
 
 // pastTheEcho returns the step that replaces the echo, if the failed echo shows a later server.
 // Otherwise it returns 0. A slow server gets there, because it misses all landmarks. An answer
-// is proof, unless the text has come back too. Then only a patient run can tell.
+// is proof, unless another line has come too, which may be an echo. Then only a patient run can tell.
 func (s *Standing) pastTheEcho(ctx context.Context) (int, error) {
 	if s.Failure == nil || len(s.Failure.Results) == 0 || s.Failure.Results[0].Check.ID != "echo" {
 		return 0, nil
@@ -131,7 +131,7 @@ func (s *Standing) pastTheEcho(ctx context.Context) (int, error) {
 	if next < 0 || !answer.MatchString(replies.String()) {
 		return 0, nil
 	}
-	if strings.Contains(replies.String(), failed.Token) {
+	if strings.TrimSpace(answer.ReplaceAllString(replies.String(), "")) != "" {
 		all := catalog.For(p.Part)
 		mark := all[slices.IndexFunc(all, isForwarding)]
 		if run, err := p.look(ctx, mark, conform.Options{Step: mark.Step, Once: true}); !forwards(run) {

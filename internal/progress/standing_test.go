@@ -166,10 +166,18 @@ func TestSlowServerIsPastTheEcho(t *testing.T) {
 // A student has read ahead, and sends an answer after the echo.
 func TestAnswerAfterTheEcho(t *testing.T) {
 	t.Parallel()
-	s := newStudent(t, "python")
-	s.solve(conform.Server, 11, "self.send(line)", `self.send(line); import time; time.sleep(0.01); self.send("msgok 1")`)
-	if screen := s.check(conform.Server, 0); strings.Contains(screen, "Step 14") {
-		t.Errorf("the screen has:\n%s", screen)
+	for name, echo := range map[string]string{
+		"whole": `self.send(line); import time; time.sleep(0.01); self.send("msgok 1")`,
+		"cut":   `self.send(line[:9] + "\nmsgok 1")`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newStudent(t, "python")
+			s.solve(conform.Server, 11, "self.send(line)", echo)
+			if screen := s.check(conform.Server, 0); strings.Contains(screen, "Step 14") {
+				t.Errorf("the screen has:\n%s", screen)
+			}
+		})
 	}
 }
 
