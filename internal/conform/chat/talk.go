@@ -63,6 +63,9 @@ func needsLogins(t *conform.ServerT) bool {
 	return t.Overlooks("msg-reaches-others") && t.Learned("msg-reaches-others") == onlyLogins
 }
 
+// maxAdding limits what a long timeout adds to the pause of [awaitMembers], because a run has many of them.
+const maxAdding = 2 * time.Second
+
 // awaitMembers gives the server time to accept and add clients, if no answer can show that. A JVM is slow for
 // its first one. A server that pauses between two accepts may need as long to add the last client.
 func awaitMembers(t *conform.ServerT, peers ...*conform.Peer) {
@@ -74,7 +77,7 @@ func awaitMembers(t *conform.ServerT, peers ...*conform.Peer) {
 		}
 		gap = t.Clock() - began
 	}
-	t.Pause(max(4*conform.Silence, t.Timeout()/5) + max(gap, time.Duration(len(peers))*conform.Silence/2))
+	t.Pause(max(4*conform.Silence, min(t.Timeout()/5, maxAdding)) + max(gap, time.Duration(len(peers))*conform.Silence/2))
 }
 
 // isAccepted waits until the server has accepted a client, at most for the timeout. The server's kernel

@@ -42,3 +42,10 @@ func TestMessageWaitsForSlowAccepts(t *testing.T) {
 	}
 	allPassed(t, run(t, chat.Checks(), opts))
 }
+
+// The pause for new members grows with the timeout, but must not use up the time of the run.
+func TestLongTimeoutIsNoLongPause(t *testing.T) {
+	t.Parallel()
+	opts := conform.Options{Address: parley(t, block), Step: 14, Only: []string{"msg-reaches-others"}, Timeout: time.Hour, Limit: 2 * time.Minute}
+	allPassed(t, run(t, chat.Checks(), opts))
+}
