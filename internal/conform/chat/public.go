@@ -374,23 +374,24 @@ func othersListed(t *conform.ServerT, p *conform.Peer) int {
 	return len(names)
 }
 
-// msgCountAfterClose lets clients with and without a login close and reset. It then sends only one message. A failed
-// write could hide the mistake from a second one.
+// msgCountAfterClose sends only one message after two clients have left in the same way. A failed write, a new
+// client or the other way of leaving could each make the server count again, and so hide the mistake.
 func msgCountAfterClose(t *conform.ServerT) {
 	alice := member(t, "alice")
-	late := t.InTime(func(attempt int) string {
-		member(t, fmt.Sprint("bob", attempt)).Close()
-		member(t, fmt.Sprint("carol", attempt)).Reset()
-		t.Connect(fmt.Sprint("dave", attempt)).Close()
-		t.Connect(fmt.Sprint("erin", attempt)).Reset()
-		t.Let(afterLeaving(t))
-		if n, others := countOf(t, alice), othersListed(t, alice); n > others {
-			return fmt.Sprintf("alice got `msgok %d`, but the answer to `users` has %d other clients", n, others)
+	for i, leave := range []func(*conform.Peer){(*conform.Peer).Close, (*conform.Peer).Reset} {
+		late := t.InTime(func(attempt int) string {
+			guest, bob := t.Connect(fmt.Sprintf("guest%d%d", i+1, attempt)), member(t, fmt.Sprintf("bob%d%d", i+1, attempt))
+			leave(guest)
+			leave(bob)
+			t.Let(afterLeaving(t))
+			if n, others := countOf(t, alice), othersListed(t, alice); n > others {
+				return fmt.Sprintf("alice got `msgok %d`, but the answer to `users` has %d other clients", n, others)
+			}
+			return ""
+		})
+		if late != "" {
+			t.Fail(conform.WrongLine, fmt.Sprintf("`msgok N` not to count clients %v after they have disconnected", afterLeaving(t)), "%s", late)
 		}
-		return ""
-	})
-	if late != "" {
-		t.Fail(conform.WrongLine, fmt.Sprintf("`msgok N` not to count clients %v after they have disconnected", afterLeaving(t)), "%s", late)
 	}
 }
 

@@ -127,7 +127,7 @@ func (c *chat) serve(conn net.Conn) error {
 		m.out.fail() // without any cleanup
 	case c.has("only-logins-leave") && !m.authorized:
 	case !c.has("ghost-after-reset") || errors.Is(err, io.EOF):
-		c.leave(m)
+		c.leave(m, err)
 	}
 	m.out.finish()
 	writer.Wait()
@@ -258,16 +258,19 @@ func (c *chat) admit(m *member) {
 	}
 }
 
-// leave removes a member (P-11).
-func (c *chat) leave(m *member) {
+// leave removes a member whose connection has ended with err (P-11).
+func (c *chat) leave(m *member, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.remove(m)
 	if c.has("silent-names-stay-taken") && !m.spoke {
 		c.memory.taken[m.name] = true
 	}
-	if c.has("counts-the-departed") || c.has("counts-departed-guests") && !m.authorized {
-		for _, other := range c.members {
+	for _, other := range c.members {
+		switch {
+		case c.has("counts-until-a-reset") && !errors.Is(err, io.EOF):
+			other.departure = time.Time{}
+		case c.has("counts-until-a-reset"), c.has("counts-the-departed"), c.has("counts-departed-guests") && !m.authorized:
 			other.departure = time.Now()
 		}
 	}

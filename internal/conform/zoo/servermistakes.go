@@ -115,6 +115,7 @@ var chatFlaws = []flaw{
 	{"counts-who-does-not-wait", proto.P50, "msg-count-waiting", "does not count clients in sync mode in msgok"},
 	{"counts-the-departed", proto.P11, "msg-count-after-close", "counts a departed client in the msgok of the remaining ones for more than two seconds"},
 	{"counts-departed-guests", proto.P11, "msg-count-after-close", "counts a departed client without a login in msgok for more than two seconds"},
+	{"counts-until-a-reset", proto.P11, "msg-count-after-close", "counts a departed client in msgok for more than two seconds, unless a reset follows"},
 	{"first-word-only", proto.P50, "msg-reaches-others", "splits at every space and forwards only the first word"},
 	{"private-to-everybody", proto.P51, "privmsg-only-recipient", "sends a private message to everybody"},
 	{"private-to-the-sender", proto.P51, "privmsg-delivered", "sends a private message to its sender instead of its recipient"},
