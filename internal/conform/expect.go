@@ -117,7 +117,7 @@ func (p *Peer) missing(want Want, err error) {
 	case part != "":
 		message = fmt.Sprintf("%s got %s without an LF, and nothing more within %v", p.Who, Quote(part), timeout)
 	case p.program == nil && p.AwaitsAccept():
-		message += "; the server has not accepted that connection, so it may serve only one client at a time"
+		message += "; the server has not accepted that connection, so look at its accept loop"
 	case !p.stillAnswers(func(line string) { p.late = p.late || want.Is(line) }):
 	case p.late:
 		kind, message = MissingLine, fmt.Sprintf("it did not come within %v, %s", timeout, onlyWithNext)
