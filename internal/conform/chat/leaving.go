@@ -85,7 +85,12 @@ func nameFreeAfter(t *conform.ServerT, leave func(*conform.Peer)) {
 		alice, bob = t.Connect("alice2"), member(t, "bob2")
 		alice.PassOver(isMessage)
 		leave(bob)
-		inherits(t, alice, bob)
+		t.Let(afterLeaving(t)) // an earlier attempt could itself make the server look
+		alice.Send("login " + bob.Name)
+		if got := answer(t, alice); got != "loginok" {
+			failTaken(t, got, afterLeaving(t))
+		}
+		listedOnce(t, alice, bob)
 	}
 	t.Survives()
 }
@@ -181,8 +186,13 @@ func inherits(t *conform.ServerT, alice, bob *conform.Peer) {
 	within := afterLeaving(t)
 	t.Note("Bob has disconnected. Alice tries to take his name, for %v.", within)
 	takes(t, alice, bob.Name, within)
+	listedOnce(t, alice, bob)
+}
+
+// listedOnce waits until only alice has bob's name. A server that allows a name twice has let her in early.
+func listedOnce(t *conform.ServerT, alice, bob *conform.Peer) {
 	var list string
-	for range t.Attempts("bob to leave the list", within) { // a server that allows a name twice has let alice in early
+	for range t.Attempts("bob to leave the list", afterLeaving(t)) {
 		alice.Send("users")
 		list = answer(t, alice)
 		if _, rest, _ := strings.Cut(list+" ", " "+bob.Name+" "); !slices.Contains(strings.Fields(rest), bob.Name) { // the checks of P-55 cover whether it is there at all
@@ -202,6 +212,10 @@ func takes(t *conform.ServerT, p *conform.Peer, name string, within time.Duratio
 			return
 		}
 	}
+	failTaken(t, got, within)
+}
+
+func failTaken(t *conform.ServerT, got string, within time.Duration) {
 	cause := ""
 	if got == inUse {
 		cause = "the name of a departed client stays taken"

@@ -124,7 +124,7 @@ func (c *chat) login(m *member, name string) string {
 		return "loginerr already logged in"
 	case !c.isName(name), len(name) == 1 && c.has("names-of-two"):
 		return noName
-	case c.isTaken(name) && c.has("rewords-a-refusal"):
+	case c.has("rewords-a-refusal") && c.isTaken(name):
 		return "loginerr somebody is called " + name
 	case c.isTaken(name):
 		return nameTaken
@@ -167,6 +167,9 @@ func (c *chat) isTaken(name string) bool {
 	case c.has("names-not-unique"):
 		return false
 	case c.has("names-stay-taken"):
+		return c.memory.taken[name]
+	case c.has("names-free-when-asked") && c.find(name) == nil:
+		defer delete(c.memory.taken, name)
 		return c.memory.taken[name]
 	case c.has("given-names-stay-taken") && c.hasGiven(name),
 		c.has("silent-names-stay-taken") && c.hasGiven(name) && c.memory.taken[name]:

@@ -66,6 +66,7 @@ var chatFlaws = []flaw{
 	{"stalled-names-free-late", proto.P11, "name-free-in-any-state", "releases the name of a client with unsent answers more than two seconds late"},
 	{"reset-names-free-late", proto.P11, "name-free-in-any-state", "releases the name more than two seconds after a reset in sync mode"},
 	{"blocked-names-free-late", proto.P11, "name-free-in-any-state", "releases the name of a client that is blocked for spam more than two seconds late"},
+	{"names-free-when-asked", proto.P11, "name-free-after-close", "releases a name only after it has refused a login with it"},
 	{"names-free-late", proto.P11, "name-free-after-close", "releases a name more than two seconds after its connection has closed"},
 	{"two-winners", proto.P26, "name-race", "checks whether a name is free and takes it in two steps, without a lock"},
 
