@@ -293,14 +293,14 @@ func (l *Log) Search(ctx context.Context, words []byte, newest int64, done func(
 		return l.History.Search(ctx, words, newest, done)
 	}
 	return l.look(ctx, func(ctx context.Context) ([]byte, error) {
+		if err := l.file.askDisk(ctx); err != nil { // first: after a long wait, a healthy disk would have no time left
+			return nil, err
+		}
 		done, err := l.awaitAside(ctx, newest, done)
 		if err != nil {
 			return nil, errCostly
 		}
 		defer done()
-		if err := l.file.askDisk(ctx); err != nil {
-			return nil, err
-		}
 		var found []Message
 		err = l.turns.quickOrSlow(ctx, done, func(ctx context.Context) (err error) {
 			found, err = l.search(ctx, string(words), newest)
