@@ -59,6 +59,9 @@ func allPassed(t *testing.T, report *conform.Report) {
 		}
 		if r := &report.Results[i]; r.Status != conform.Passed {
 			t.Errorf("%s %s %s: %s; expected %s; %s", r.Check.ID, r.Status, r.Kind, r.Message, r.Expected, r.Cause)
+			for _, e := range r.Events[max(0, len(r.Events)-50):] { // a check with many cases has one message for all
+				t.Logf("%.150s", fmt.Sprint(e))
+			}
 		}
 	}
 }
